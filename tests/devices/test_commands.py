@@ -15,6 +15,7 @@ from tests.devices import drivers
 from tests.devices.rig import Driver, turn_off
 from tests.e2e.python.cluster import write
 from tests.e2e.support.desk import CORE, HARDWARE, Desk
+from tests.support.checking import texts
 
 CONFIG = {"max-on-s": 3, "max-age-s": 9, "GAIN_1": 2}
 PROBE = """
@@ -52,13 +53,13 @@ def test_the_settings_that_python_does_not_use_are_named(source, unused, tmp_pat
         "own.py": f"from kube32 import driver\n{source}",
     }
     write(tmp_path / "project", files)
-    assert named(project_folder.read(tmp_path / "project", "", PodFlags()).notes) == unused
+    assert named(texts(project_folder.read(tmp_path / "project", "", PodFlags()).findings)) == unused
 
 
 def test_the_settings_that_c_does_not_use_are_named():
     device = {"metadata": {"name": "a"}, "spec": {"config": CONFIG}}
-    assert named(unused_settings.in_module(device, drivers.c_module("c-pin"))) == ["GAIN_1"]
-    assert named(unused_settings.in_module(device, drivers.compile_c(str))) == ["max-on-s", "GAIN_1"]
+    assert named(texts(unused_settings.in_module(device, drivers.c_module("c-pin")))) == ["GAIN_1"]
+    assert named(texts(unused_settings.in_module(device, drivers.compile_c(str)))) == ["max-on-s", "GAIN_1"]
 
 
 def test_a_transmitter_gets_the_pin_of_its_device(tmp_path):
@@ -75,7 +76,7 @@ def test_a_transmitter_gets_the_pin_of_its_device(tmp_path):
         {"rmt-tx": "pin=2,carrier=38000,duty=50"},
         {"rmt-pin.ir": "2"},
     )
-    assert ("pins" in spec, wanted.notes) == (False, [])
+    assert ("pins" in spec, texts(wanted.findings)) == (False, [])
 
 
 def test_a_driver_with_an_async_reading_can_be_deployed(tmp_path):

@@ -8,6 +8,7 @@ from kube32.deploy.fit import board, sizing
 from kube32.project import folder as project_folder
 from kube32.project.manifests import PodFlags
 from tests.devices.rig import Driver
+from tests.support.checking import texts
 from tests.support.entities import APPLIANCE
 
 METER = """\
@@ -62,7 +63,7 @@ def test_a_driver_serves_all_its_readings(tmp_path, source, fields, most_kib):
 
 
 def test_check_reports_a_lowered_limit_that_cannot_hold_the_readings(tmp_path):
-    problems = board.check(project(tmp_path, APPLIANCE, 9), "devkit").problems
+    problems = texts(board.check(project(tmp_path, APPLIANCE, 9), "devkit").problems)
     assert len(problems) == 9
     assert problems[0].startswith("device/part0 gets 64Ki of memory, but its readings need about 128Ki")
 

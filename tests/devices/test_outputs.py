@@ -16,6 +16,7 @@ from tests.devices import drivers
 from tests.devices.drivers import GARDEN, PINS
 from tests.devices.rig import Board, remote_for, turn_off
 from tests.e2e.python.cluster import write
+from tests.support.checking import texts
 from tests.unit.python.rig import Exit, Pod, http_server
 
 SET, TOGGLE = {"action": "set"}, {"action": "toggle"}
@@ -238,12 +239,12 @@ async def test_the_command_line_and_a_removal_reach_each_output(garden, monkeypa
         ({"max-on-s": 3, "lawn.max-on-s": 3}, "max-on-s leaves out beds;"),
         ({"lwan.max-on-s": 3}, "the setting lwan.max-on-s has no effect"),
     ):
-        assert next(unprotected(config, description)).startswith(start)
+        assert next(unprotected(config, description))[1].startswith(start)
     assert [
         *unprotected({"on.max-on-s": 3}, description),
         *unprotected({"all.max-on-s": 3}, description),
     ] == []
-    assert "does not serve" in next(unprotected({"max-on-s": 3}, description | {"outputs": []}))
+    assert "does not serve" in next(unprotected({"max-on-s": 3}, description | {"outputs": []}))[1]
 
 
 @pytest.mark.parametrize(("device_class", "sent"), [("awning", b"OFF;ON;OFF;"), ("garage", b"ON;")])
@@ -278,7 +279,7 @@ def test_it_works_with_the_library_and_the_memory_that_deploy_chooses(source, ac
     entry = "{driver: own.py, i2c: {address: 72}, pins: {pin: 1}, config: {all.restore: true}}"
     write(tmp_path / "a", {"devices.yaml": f"devices: {{a: {entry}}}", "own.py": source})
     wanted = folder.read(tmp_path / "a", "", PodFlags())
-    assert [note for note in wanted.notes if "restore" in note] == []
+    assert [note for note in texts(wanted.findings) if "restore" in note] == []
     spec = wanted.devices[0]["spec"]
     device = Board(
         source, code=spec["python"].encode(), memory=int(spec["memory"][:-2]) << 10, all_restore="true"

@@ -15,6 +15,11 @@ def run(*words):
     return CliRunner().invoke(app, [str(word) for word in words], catch_exceptions=False)
 
 
+def texts(found):
+    """Each Finding as `deploy` prints it after the severity."""
+    return [str(each) for each in found]
+
+
 def write(folder, files):
     for name, text in files.items():
         (folder / name).parent.mkdir(parents=True, exist_ok=True)

@@ -10,7 +10,6 @@ from typing import Any
 import yaml
 
 from kube32.boards.components import all_components
-from kube32.console import findings
 from kube32.console.errors import UserError
 from kube32.formats import yaml_io
 from kube32.formats.spelling import quoted, suggestion
@@ -133,8 +132,7 @@ def read_fields(path: Path) -> dict[str, Field]:
     """The fields of a file by name, without the empty ones. Raises UserError."""
     if (root := fields.only(UserFile(path).read_documents(_FILE_BYTES))) is None:
         raise UserError("the file is empty", file=path, line=1)
-    with findings.on_trial():
-        given = fields.mapping(root, "a board file", _FIELDS)
+    given = fields.mapping(root, "a board file", _FIELDS)
     keys = fields.keys(root)
     found: dict[str, Field] = {}
     for name, node in given.items():

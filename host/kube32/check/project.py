@@ -8,9 +8,8 @@ from pathlib import Path
 
 from kube32.api.schema import schemas
 from kube32.boards import limits
-from kube32.console import findings as console_findings
 from kube32.console.errors import UserError
-from kube32.console.findings import Finding, tolerated, within
+from kube32.console.findings import Finding, Findings, Place
 from kube32.contract.devices import DRIVERS
 from kube32.deploy import admission, environment, planning, service_name
 from kube32.deploy.entity_checks import missing_output
@@ -20,23 +19,23 @@ from kube32.deploy.inventory import Inventory
 from kube32.deploy.plan import Plan, Step
 from kube32.formats.user_files import file_at
 from kube32.model.objects import Obj, name_of, node_of, spec_of
-from kube32.operations.objects import resource_for, warn
+from kube32.operations.objects import resource_for
 from kube32.page.format import PASSWORD_VARIABLE
 from kube32.project import destinations, output_settings
 from kube32.project import folder as project_folder
 from kube32.project import program as project_program
-from kube32.project.files import DEVICES, MANIFEST
+from kube32.project import settings as project_settings
+from kube32.project.files import DEVICES, MANIFEST, files_of
 from kube32.project.lines import Lines
 from kube32.project.manifests import PodFlags
+from kube32.project.page.settings import MISSING_PASSWORD
 from kube32.project.source import Project
 from kube32.project.wanted import Wanted
 from kube32.rules import compile_text
 from kube32.testing import neighbors, step_checks
 from kube32.testing import plan as test_plan
-from kube32.testing.plan import default_board
 
-_KEY = re.compile(r"([a-z0-9-]+)[\"']?:")
-_OF_DEVICE = re.compile(r"device/([a-z0-9-]+): (?:.*the setting )?([\w.-]*)")
+_KEY = re.compile(r"(?<![a-z0-9-])([a-z0-9-]+)[\"']?:")
 
 
 @dataclass(frozen=True, slots=True)
@@ -49,75 +48,96 @@ class Result:
     remarks: Sequence[str] = ()
 
 
-def deployment(folder: Path, flags: PodFlags, others: Sequence[Obj]) -> list[Finding]:
-    """The findings in the files that `deploy` reads. `others` are the Devices of other projects."""
-    with console_findings.collected(UserError) as found:
-        _Checker(folder, flags, others).check_deployment()
-    return found
+def deployment(wanted: Wanted, folder: Path, others: Sequence[Obj]) -> list[Finding]:
+    """Adds to the findings of a project that `deploy` has read. `others` are the Devices of other projects."""
+    checker = _Checker(wanted, folder, others)
+    with wanted.findings.tolerated():
+        checker.check_deployment()
+    return checker.findings()
 
 
 def everything(folder: Path, board: str, others: Sequence[Obj]) -> Result:
     """Also checks the module, the test, and the limits of `board` or else of the test's board."""
     test, file = None, folder / test_plan.FILE
-    # Apart from the others, because a mistake in the test hides no finding about the project.
-    with console_findings.collected(UserError) as of_test, within(file):
-        test = test_plan.read(file, default_board(Project(folder))) if file.exists() else None
-    with console_findings.collected(UserError) as found:
-        checker = _Checker(folder, PodFlags(), [*others, *_devices_beside(test)])
+    of_test = (
+        Findings()
+    )  # apart from the others, because a mistake in the test hides no finding about the project
+    with of_test.tolerated():
+        if file.exists():
+            test = test_plan.read(file, test_plan.default_board(Project(folder)), of_test)
+    wanted = project_folder.collect(folder, "", PodFlags())
+    checker = _Checker(wanted, folder, [*others, *_devices_beside(test, of_test)])
+    with wanted.findings.tolerated():
         checker.check_deployment()
+        checker.check_defaults()
         checker.check_module()
         if test:
             checker.check_test(test)
         board, table = checker.check_board(board, test)
-        return Result(found + of_test, board, table, checker.remarks())
-    return Result(found + of_test)
+        return Result([*checker.findings(), *of_test], board, table, checker.remarks())
+    return Result([*checker.findings(), *of_test])
 
 
-def _devices_beside(test: test_plan.Plan | None) -> Iterator[Obj]:
+def _devices_beside(test: test_plan.Plan | None, findings: Findings) -> Iterator[Obj]:
     for neighbor in test.neighbors if test else ():
         devices, is_valid = neighbors.devices_of(neighbor.folder)
         if not is_valid:
-            warn(f"{neighbor.place}: this project cannot be deployed as it is; run kube32-cli check in it")
+            findings.add(
+                neighbor.place.warning("this project cannot be deployed as it is; run kube32-cli check in it")
+            )
         yield from devices
 
 
 class _Checker:
     """Makes a plan for an empty cluster, from the objects that are valid."""
 
-    def __init__(self, folder: Path, flags: PodFlags, others: Sequence[Obj]) -> None:
+    def __init__(self, wanted: Wanted, folder: Path, others: Sequence[Obj]) -> None:
         self._folder = folder
-        self._wanted = project_folder.read(folder, "", flags)
+        self._wanted = wanted
+        self._findings = wanted.findings
+        self._was_read_whole = not wanted.findings.error_count
         self._lines = {name: Lines(folder / name) for name in (DEVICES, MANIFEST)}
         own = {name for lines in self._lines.values() for name in lines.devices}
         foreign = {name_of(device): device for device in others if name_of(device) not in own}
-        self._plan = Plan(self._wanted.project, Inventory("default", foreign, {}, {}, None))
+        self._plan = Plan(
+            self._wanted.project, Inventory("default", foreign, {}, {}, None), findings=wanted.findings
+        )
         self._plan.program = self._wanted.program
         self._plan.descriptions = self._wanted.descriptions
         self._valid: list[Obj] = []
         self._faulty: set[str] = set()
 
     def check_deployment(self) -> None:
-        wanted, plan = self._wanted, self._plan
-        plan.warnings += service_name.choose(wanted)
+        wanted, plan, findings = self._wanted, self._plan, self._findings
+        findings.extend(service_name.choose(wanted))
         self._check_objects()
-        capacity._check_shared_pins(replace(plan, inventory=replace(plan.inventory, devices={})), "")
+        capacity._check_shared_pins(
+            replace(plan, inventory=replace(plan.inventory, devices={})), "", findings
+        )
         self._add_faulty_devices(DEVICES)
         if wanted.rules:
             self._check_rules(wanted.rules)
         planning._warn_of_unknown_devices(plan, is_complete=True)
-        plan.warnings += environment.warnings(wanted, self._valid)
-        if not console_findings.error_count():  # a faulty setting may allow the call
-            plan.warnings += destinations.unresolved(wanted)
+        findings.extend(environment.warnings(wanted, self._valid))
+        if not self._findings.error_count:  # a faulty setting may allow the call
+            findings.extend(destinations.unresolved(wanted))
         for obj, code in wanted.python_programs:
-            plan.warnings += output_settings.start_notes(obj, code.declared_outputs)
+            findings.extend(output_settings.start_notes(obj, code.declared_outputs))
         if wanted.page and wanted.has_private_page and PASSWORD_VARIABLE not in (wanted.secrets or {}):
             if wanted.secrets:
-                console_findings.report(UserError(wanted.page.missing_password))
+                findings.report(wanted.page.place.error(MISSING_PASSWORD))
             else:  # as in a new clone, where the deployed Secret may have it
-                plan.warnings.append(wanted.page.missing_password)
-        for warning in (*wanted.notes, *plan.warnings):
-            with within(self._place_of(warning)):
-                warn(warning)
+                findings.add(wanted.page.place.warning(MISSING_PASSWORD))
+
+    def check_defaults(self) -> None:
+        """Reading has refused the values that ask for another behavior."""
+        subjects = [
+            (place, subject) for place, subject, _ in project_settings.defaults_in(self._wanted, self._folder)
+        ]
+        if setting := files_of(self._folder).settings.get("defaults"):
+            subjects.append((setting.place, "defaults"))
+        for place, subject in subjects if self._was_read_whole else ():
+            self._findings.add(place.note(f"{subject} has no effect, so you can remove it"))
 
     def _check_objects(self) -> None:
         for entry in self._wanted.entries:
@@ -125,30 +145,29 @@ class _Checker:
         program, file = self._wanted.program, self._folder / MANIFEST
         if program is None:
             return
-        with within(file if file.exists() else self._folder), tolerated():
-            project_program.settle_memory(program, program.main)
-            self._plan.warnings += program.script.warnings(program) if program.script else []
+        with self._findings.at(Place(file if file.exists() else None)).tolerated():
+            self._findings.extend(project_program.settle_memory(program, program.main))
+            self._findings.extend(program.script.warnings(program, self._findings) if program.script else ())
         lines = self._lines[MANIFEST] if file.exists() else Lines(self._folder)
         for obj in program.objects:
             self._validate(obj, lines, lines.place_of(obj))
 
-    def _validate(self, obj: Obj, lines: Lines, place: str) -> None:
-        with within(place), tolerated():
-            verdict = admission.validate(obj, lines)
+    def _validate(self, obj: Obj, lines: Lines, place: Place) -> None:
+        with self._findings.at(place).tolerated():
+            # The reader of devices.yaml has refused the unknown settings.
+            verdict = admission.validate(obj, lines, warns_of_config=lines is not self._lines[DEVICES])
             for error in verdict.errors:
-                console_findings.report(UserError(error))
+                self._findings.report(error)
             if verdict.errors:
                 return
             self._valid.append(verdict.stored)
-            if lines is self._lines[DEVICES]:  # its reader has refused the unknown settings
-                verdict.warnings = [each for each in verdict.warnings if "spec.config[" not in each]
-            self._plan.warnings += verdict.warnings
+            self._findings.extend(verdict.warnings)
             if obj["kind"] == "Device":
                 self._plan.steps.append(Step(obj, place, {}, verdict.stored, node_of(verdict.stored)))
 
     def _add_faulty_devices(self, file: str) -> None:
         """Adds a stand-in for each Device of a file that has an error, so that its users get no further ones."""
-        if not console_findings.error_count():
+        if not self._findings.error_count:
             return
         names = {name for lines in self._lines.values() for name in lines.devices}
         if file != DEVICES or not names:  # any key may be a name
@@ -167,48 +186,53 @@ class _Checker:
 
     def _check_rules(self, file: Path) -> None:
         plan = self._plan
-        with within(file), tolerated():
+        with self._findings.tolerated():
             plan.rules = compile_text(
-                self._wanted.rules_text, file, list(self._devices.values()), plan.descriptions
+                self._wanted.rules_text,
+                file,
+                list(self._devices.values()),
+                plan.descriptions,
+                errors=self._findings,
             )
-            for line, text in plan.rules.rule_set.warnings:
-                plan.warnings.append(type(text)(f"{file}:{line}: {text}"))  # a Note stays one
+            self._findings.extend(plan.rules.rule_set.warnings)
             plan.inventory.devices.update((name_of(number), number) for number in plan.rules.numbers)
         if plan.rules is None:
             self._add_faulty_devices(file.name)
 
-    def _place_of(self, warning: str) -> str:
-        """For a warning that names a Device, and perhaps its setting, instead of a file."""
-        if found := _OF_DEVICE.match(warning):
-            device = {"kind": "Device", "metadata": {"name": found[1]}}
-            for lines in self._lines.values():
-                if found[1] in lines.devices:
-                    return lines.place_of(device, f"spec.config[{found[2]}]")
-        return ""
+    def findings(self) -> list[Finding]:
+        """One that names a Device gets the line of that, or of its setting."""
+        return [self._located(each) if each.device else each for each in self._findings]
+
+    def _located(self, finding: Finding) -> Finding:
+        device, place = {"kind": "Device", "metadata": {"name": finding.device}}, Place()
+        for lines in reversed(self._lines.values()):
+            if finding.device in lines.devices:
+                place = lines.place_of(device, f"spec.config[{finding.setting}]")
+        return place.finding(finding.severity, str(finding))
 
     def remarks(self) -> list[str]:
-        program = None if console_findings.error_count() else self._wanted.program
+        program = None if self._findings.error_count else self._wanted.program
         return project_program.socket_summary(program) + project_program.socket_requirements(program)
 
     def check_module(self) -> None:
         if (program := self._wanted.program) and not program.script:
             from kube32.check.module import facts_of  # slow to import
 
-            with within(program.file), tolerated():
-                for warning in facts_of(program.file)["warnings"]:
-                    warn(warning)
+            place = Place(program.file)
+            with self._findings.at(place).tolerated():
+                self._findings.extend(map(place.warning, facts_of(program.file)["warnings"]))
 
     def check_test(self, test: test_plan.Plan) -> None:
         has_code = not Project(self._folder).has_only_devices
         has_log = has_code or bool(self._wanted.rules)
         steps = [step for step in test.steps if getattr(step.action, "device", "") not in self._faulty]
-        for problem in step_checks.problems(
+        for error in step_checks.problems(
             replace(test, steps=steps), self._devices, has_code=has_code, has_log=has_log
         ):
-            console_findings.report(UserError(problem))
+            self._findings.report(error)
         for step in steps:
             if problem := missing_output(getattr(step.action, "device", ""), self._plan.descriptions):
-                console_findings.report(UserError(f"{step.title}: {problem}"))
+                self._findings.report(step.error(problem))
 
     def check_board(self, board: str, test: test_plan.Plan | None) -> tuple[str, list[str]]:
         """Returns the board that it has checked, or "", and its table. What deploy or the test refuses is an error."""
@@ -217,7 +241,9 @@ class _Checker:
             if board:
                 limits.named(board, is_worker=False)
         except UserError as error:  # the simulator also takes a list of parts
-            warn(f"{test_plan.FILE}: no board's limits are checked: {error}")
+            self._findings.add(
+                Place(self._folder / test_plan.FILE).warning(f"no board's limits are checked: {error}")
+            )
             board = ""
         if not (board or self._wanted.page):  # a page has limits of its own
             return "", []
@@ -226,14 +252,13 @@ class _Checker:
         others = [device for name, device in self._devices.items() if name not in own]
         stop = test_plan.Disruption(test_plan.STOP)
         is_worker = bool(test and (test.is_worker or test.first(lambda action: action == stop)))
-        with tolerated():
-            with within(wanted.rules or ""):  # it compiles them again
-                verdict = fit_board.check(wanted, board, is_worker=is_worker, others=others)
+        with self._findings.tolerated():
+            verdict = fit_board.check(wanted, board, is_worker=is_worker, others=others)
             for problem in verdict.problems:
                 if problem in verdict.refused or (test and test.strict):
-                    console_findings.report(UserError(problem))
+                    self._findings.report(problem.place.error(problem.message))
                 else:
-                    warn(problem)
+                    self._findings.add(problem)
             return board, verdict.table
         return "", []
 

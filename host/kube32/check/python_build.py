@@ -1,21 +1,20 @@
 """`build` for a Python project, which only needs checking."""
 
-import sys
 from pathlib import Path
 
+from kube32.console.findings import FIRST_ERROR, Findings
 from kube32.model.objects import spec_of
 from kube32.project import manifests
 from kube32.project.python import installing, pods, volumes
 
 
-def show(folder: Path) -> None:
+def show(folder: Path, findings: Findings) -> None:
     """Prints the program's size and what its pod will request. Raises UserError."""
     plan = pods.planned(folder, "", manifests.PodFlags())
     assert plan.script
     plan.script.add_defaults(plan)
     program = plan.script.program
-    for warning in (*program.warnings, *volumes.warnings(plan.main, program, folder)):
-        print(f"kube32-cli: warning: {warning}", file=sys.stderr)
+    findings.extend([*program.warnings, *volumes.warnings(plan.main, program, folder, FIRST_ERROR)])
     pod = manifests.pod_of(plan.main)
     container = manifests.container_of(pod, plan.name) if pod else {}
     resources = container.get("resources", {})

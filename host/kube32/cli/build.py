@@ -33,7 +33,7 @@ def build(folder: Path, debug: bool) -> None:
 
         if debug:
             raise UserError("--debug does not apply to Python, whose tracebacks always have line numbers")
-        python_build.show(folder)
+        python_build.show(folder, click.get_current_context().obj.findings)
         print(f"next: {command_line('deploy', folder)}")
         return
     module = build_module(project, debug=debug)

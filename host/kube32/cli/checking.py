@@ -1,19 +1,20 @@
 """What the subcommands `check` and `deploy` do with a project's findings."""
 
 from collections.abc import Sequence
+from contextlib import suppress
 from pathlib import Path
 
 from kube32.boards import limits
 from kube32.check import project
 from kube32.cli import report
 from kube32.console.errors import UserError
-from kube32.console.findings import Finding
+from kube32.console.findings import Finding, Place, Severity
 from kube32.formats.user_files import read_once
 from kube32.model.objects import Obj
-from kube32.project import device_file
+from kube32.project import device_file, program
 from kube32.project.files import DEVICES, files_of
-from kube32.project.manifests import PodFlags
 from kube32.project.source import Project
+from kube32.project.wanted import Wanted
 from kube32.testing import neighbors
 
 
@@ -30,12 +31,12 @@ def run(folder: Path, board: str, devices: Sequence[Path], *, strict: bool, as_j
     result = project.everything(folder, board, others)
     findings = result.findings
     if failure:
-        findings = [each for each in findings if "kube32-cli build" not in each.text]
-        findings.append(Finding(failure, is_error=True))
-    rows = report.rows_of(findings, folder)
+        consequences = _without_build(Project(folder))
+        findings = [Finding.of(failure), *(each for each in findings if each not in consequences)]
+    rows = report.in_order(findings, folder)
     table = result.table if board else ()
     report.show(rows, result.board, [*table, *result.remarks], as_json=as_json)
-    failing = ("error", "warning") if strict else ("error",)
+    failing = (Severity.ERROR, Severity.WARNING) if strict else (Severity.ERROR,)
     return int(any(row.severity in failing for row in rows))
 
 
@@ -47,29 +48,39 @@ def _devices_in(source: Path) -> list[Obj]:
     return [*of_project, *(entry.device for entry in listed)]
 
 
-def _build(files: Project) -> str:
-    """Compiles a module that is missing or outdated. Returns the error, or ""; the compiler prints its own."""
+def _build(files: Project) -> UserError | None:
+    """Compiles a module that is missing or outdated. Returns the error; the compiler prints its own."""
     if not files_of(files.folder).language:
-        return ""
+        return None
     try:
         if files._deployed_module != files.module:  # another tool builds it
-            return ""
+            return None
         if not files.module.exists() or files.newer_source():
             from kube32.project.build import build  # slow to import
 
             build(files)
     except UserError as error:
-        return str(error)
+        return error
     except OSError as error:
-        return f"{error.filename}: {error.strerror}"
-    return ""
+        return Place(error.filename and Path(error.filename)).error(str(error.strerror))
+    return None
 
 
-def with_other_errors(first: UserError, folder: Path, flags: PodFlags, others: Sequence[Obj]) -> UserError:
+def _without_build(files: Project) -> list[Finding]:
+    """The findings that ask for a build."""
+    with suppress(UserError, OSError):
+        return program.outdated(files) if files.module.exists() else [Finding.of(program.not_built(files))]
+    return []
+
+
+def with_other_errors(first: UserError, wanted: Wanted, folder: Path, others: Sequence[Obj]) -> UserError:
     """Adds a line for each further mistake, if `deploy` has failed because of one in the files."""
-    errors = [each for each in project.deployment(folder, flags, others) if each.is_error]
-    rest = [each for each in errors if each.text != str(first)]
-    if len(rest) == len(errors):
+    errors = [each for each in project.deployment(wanted, folder, others) if each.severity is Severity.ERROR]
+    same = [each for each in errors if each.message == first.message]
+    if first.file:
+        same = [each for each in same if each == Finding.of(first)]
+    if not same:
         return first
-    lines = [str(row).replace(": error: ", ": ", 1) for row in report.rows_of(rest, folder)]
+    rest = report.in_order((each for each in errors if each not in same), folder)
+    lines = [report.printable(str(each)) for each in rest]
     return UserError("\nkube32-cli: ".join([str(first), *lines]), first.code)

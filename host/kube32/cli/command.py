@@ -6,6 +6,7 @@ from pathlib import Path
 import click
 
 from kube32 import __version__
+from kube32.cli import report
 from kube32.cli.backup import backup
 from kube32.cli.board import board
 from kube32.cli.bridge import bridge
@@ -40,6 +41,7 @@ from kube32.cli.user import user
 from kube32.cli.words import in_front, of_another
 from kube32.client.api import ApiError
 from kube32.client.cluster import Target
+from kube32.console.findings import Findings
 from kube32.console.help_sections import InSections
 from kube32.console.messages import CLI
 
@@ -84,7 +86,7 @@ from kube32.console.messages import CLI
 @click.pass_context
 def app(context: click.Context, kubeconfig: Path | None, cluster: str, namespace: str) -> None:
     """Keeps the global options for the verbs."""
-    context.obj = Target(kubeconfig, cluster, namespace)
+    context.obj = Target(kubeconfig, cluster, namespace, Findings(show=report.show_one))
 
 
 def run() -> None:

@@ -1,6 +1,6 @@
 """The command `kube32-cli deploy`."""
 
-import re
+import copy
 from collections.abc import Sequence
 from contextlib import suppress
 from pathlib import Path
@@ -18,7 +18,6 @@ from kube32.model.objects import Obj
 from kube32.operations.names import plain_name
 from kube32.project.source import Project
 
-_NAMES_A_FILE = re.compile(r"\.(py|ya?ml)\b")
 _PROJECT_OPTIONS = {
     "source",
     "node",
@@ -110,20 +109,19 @@ def deploy(
             is_given = context.get_parameter_source(option) is not click.core.ParameterSource.DEFAULT
             if is_given and Project(source).has_only_devices:
                 raise UserError(f"--{option} does not apply to a project with only Devices and rules")
-        wanted = project_folder.read(source, plain_name("Pod", name), flags(), is_dry_run=dry_run)
-        wanted.notes[:0] = destinations.unresolved(wanted)
+        wanted = project_folder.collect(source, plain_name("Pod", name), flags(), is_dry_run=dry_run)
+        wanted.findings.extend(destinations.unresolved(wanted))
         return wanted
 
-    def show() -> int:
-        wanted = read()
+    def show(wanted: Wanted) -> int:
+        wanted.findings.raise_first_error()
         deploy_dry_run.check_drivers(device_project.DeviceProject(wanted.entries, None))
         objects.print_objects(deploy_dry_run.manifests_of(wanted), wants_json(output))
-        for note in wanted.notes:
-            objects.warn(note)
+        context.obj.findings.extend(wanted.findings)
         return 0
 
-    async def verb(cluster: Cluster) -> int:
-        as_json, wanted = wants_json(output), read()
+    async def verb(cluster: Cluster, wanted: Wanted, *, as_json: bool) -> int:
+        wanted.findings.raise_first_error()
         options = Options(prune, force, replace=replace, strict=strict)
         if plan:
             planned = await workflow.plan(cluster, wanted, options)
@@ -138,25 +136,27 @@ def deploy(
             print(f"next: kube32-cli{cluster.namespace_option} devices")
         return 0
 
-    def with_other_errors(error: UserError, devices: list[Obj]) -> UserError:
+    def with_other_errors(error: UserError, wanted: Wanted, devices: list[Obj]) -> UserError:
         from kube32.cli import checking
 
-        return checking.with_other_errors(error, source, flags(), devices) if source.is_dir() else error
+        return checking.with_other_errors(error, wanted, source, devices) if source.is_dir() else error
 
     def show_or_list_errors() -> int:
+        wanted = read()
         try:
-            return show()
+            return show(copy.deepcopy(wanted))
         except UserError as error:
-            raise with_other_errors(error, []) from None
+            raise with_other_errors(error, wanted, []) from None
 
     async def deploy_or_list_errors(cluster: Cluster) -> int:
+        as_json, wanted = wants_json(output), read()
         try:
-            return await verb(cluster)
+            return await verb(cluster, wanted, as_json=as_json)
         except UserError as error:
-            if _NAMES_A_FILE.search(str(error)):
+            if error.file or wanted.findings.error_count:
                 with suppress(ApiError, OSError):
                     devices = await cluster.client.list("Device", cluster.namespace)
-                    raise with_other_errors(error, devices.items) from None
+                    raise with_other_errors(error, wanted, devices.items) from None
             raise
 
     context.with_resource(read_once())

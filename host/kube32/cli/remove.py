@@ -27,7 +27,7 @@ def remove(context: click.Context, project: str, yes: bool, plan: bool, force: b
         if plan or not yes:
             found = await removal.find(cluster, project, force=force)
             actions = await removal._actions_for(cluster, found)
-            actions.print_warnings()
+            cluster.findings.extend(actions.findings)
             for action in actions.changes:
                 print(action.describe(is_done=False), flush=True)
             if plan:

@@ -34,7 +34,7 @@ def _compiled(target: Target, file: Path, devices: tuple[Path, ...]) -> "Compile
         compiled = rules_files.with_manifests(text, file, devices)
     else:
         compiled = asyncio.run(connected(target, lambda cluster: compiling.with_cluster(text, file, cluster)))
-    rules_files.warn(compiled, file)
+    target.findings.extend(compiled.rule_set.warnings)
     return compiled
 
 

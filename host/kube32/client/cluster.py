@@ -2,7 +2,7 @@
 
 import asyncio
 from collections.abc import Awaitable, Callable
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from http import HTTPStatus
 from pathlib import Path
 from typing import TypeVar
@@ -12,6 +12,7 @@ from kube32.client import window
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.kubeconfig import ClusterAccess, load_kubeconfig
 from kube32.console.errors import UserError
+from kube32.console.findings import Findings
 from kube32.model.objects import Obj
 
 T = TypeVar("T")
@@ -24,6 +25,8 @@ class Target:
     kubeconfig: Path | None
     context: str
     namespace: str
+    findings: Findings = field(default_factory=Findings, compare=False)
+    """As in Cluster."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,6 +40,8 @@ class Cluster:
     user: str
     version: str = ""
     """Kube32's version on the control plane, once `checked` has read it."""
+    findings: Findings = field(default_factory=Findings, compare=False)
+    """The warnings of the work in the cluster. A command prints each one as it is added."""
 
     @property
     def namespace_option(self) -> str:
@@ -81,7 +86,14 @@ async def connected(target: Target, verb: Callable[[Cluster], Awaitable[T]]) -> 
     )
     try:
         namespace = target.namespace or access.namespace or "default"
-        found = Cluster(ApiClient(transport), namespace, access.server, access.context, access.user)
+        found = Cluster(
+            ApiClient(transport),
+            namespace,
+            access.server,
+            access.context,
+            access.user,
+            findings=target.findings,
+        )
         return await verb(found)
     except BrokenPipeError:  # of our own output: its reader has left
         raise

@@ -3,7 +3,7 @@
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field, replace
 
-from kube32.operations.objects import warn
+from kube32.console.findings import Findings
 
 Report = Callable[[str], None]
 Work = Callable[[], Awaitable[str | None]]
@@ -36,10 +36,10 @@ class Action:
 
 @dataclass(slots=True)
 class Actions:
-    """The `warnings` are printed before anything changes."""
+    """The `findings` are shown before anything changes."""
 
     items: list[Action] = field(default_factory=list)
-    warnings: list[str] = field(default_factory=list)
+    findings: Findings = field(default_factory=Findings)
 
     def add(self, run: Work, subject: str = "", detail: str = "", *, is_quiet: bool = False) -> None:
         """Appends an action."""
@@ -50,14 +50,9 @@ class Actions:
         """The actions that a plan shows."""
         return [action for action in self.items if action.subject]
 
-    def print_warnings(self) -> None:
-        """Prints each one once."""
-        for warning in dict.fromkeys(self.warnings):
-            warn(warning)
-
-    async def run(self, report: Report) -> None:
+    async def run(self, report: Report, shown: Findings) -> None:
         """Stops at the first failure. Raises UserError, ApiError."""
-        self.print_warnings()
+        shown.extend(self.findings)
         for action in self.items:
             done = replace(action, detail=await action.run() or action.detail)
             if action.subject and not action.is_quiet:

@@ -2,12 +2,15 @@
 
 import copy
 import re
+from bisect import bisect_left, insort
 from dataclasses import dataclass, field
 
 from kube32.api.admission import no_effect
 from kube32.api.kinds import standalone
 from kube32.api.schema import scalars, schemas
 from kube32.api.status import ApiFailure
+from kube32.console.errors import UserError
+from kube32.console.findings import Finding
 from kube32.contract import NAMES, limits_for
 from kube32.contract.devices import DESCRIPTIONS
 from kube32.model.objects import Obj, name_of, spec_of
@@ -18,6 +21,7 @@ from kube32.project.lines import Lines
 from kube32.rules.model import quoted, unknown
 
 _ANY_NODE = "any"
+_LONGEST_PATH = 300  # a longer one ends with a key of the user's
 _EXPECTED = {
     "string": "text; put it in quotes",
     "bool": "true or false",
@@ -32,14 +36,14 @@ _EXPECTED = {
 
 @dataclass(slots=True)
 class Verdict:
-    """Without `errors`, `stored` is the object with its defaults. Each message starts with its place."""
+    """Without `errors`, `stored` is the object with its defaults."""
 
     stored: Obj
-    errors: list[str] = field(default_factory=list)
-    warnings: list[str] = field(default_factory=list)
+    errors: list[UserError] = field(default_factory=list)
+    warnings: list[Finding] = field(default_factory=list)
 
 
-def validate(manifest: Obj, lines: Lines) -> Verdict:
+def validate(manifest: Obj, lines: Lines, *, warns_of_config: bool = True) -> Verdict:
     """Raises UserError for an unknown kind."""
     resource, obj = resource_for(manifest), copy.deepcopy(manifest)
     subject = name_of(obj) if resource.kind == "Device" else short_title(obj)
@@ -47,19 +51,35 @@ def validate(manifest: Obj, lines: Lines) -> Verdict:
     if resource.kind == "Device":
         problems |= device_settings._driver_problems(spec_of(obj)) or _missing_settings(spec_of(obj))
     _check_types(obj, schemas.Type("object", resource.schema_name), "", problems)
+    faulty = sorted(problems)
     for path, message in _refusals(obj):
-        is_consequence = any(path.startswith(each) or each.startswith(path) for each in problems)
+        is_consequence = _overlaps(path, faulty)
         # The file's reader reports an unknown setting at its own line, with a suggestion.
         is_unknown_setting = message.startswith("spec.config: Forbidden")
         if not (is_consequence or is_unknown_setting):
             problems[path] = message
+            insort(faulty, path)
     verdict = Verdict(obj)
     for path, message in problems.items():
-        verdict.errors.append(f"{lines.place_of(manifest, path)}: {subject}: {message}")
+        verdict.errors.append(lines.place_of(manifest, path).error(f"{subject}: {message}"))
     for message in () if problems else no_effect.warnings(resource, obj):
         path = re.split("[: ]", message)[0]
-        verdict.warnings.append(f"{lines.place_of(manifest, path)}: {subject}: {message}")
+        if warns_of_config or not path.startswith("spec.config["):
+            verdict.warnings.append(lines.place_of(manifest, path).warning(f"{subject}: {message}"))
     return verdict
+
+
+def _overlaps(path: str, others: list[str]) -> bool:
+    """Whether the path starts with one of the sorted `others`, or one of them with the path."""
+    starts = (path[:end] for end in range(min(len(path), _LONGEST_PATH)))
+    if any(_first_from(start, others) == start for start in starts):
+        return True
+    return (following := _first_from(path, others)) is not None and following.startswith(path)
+
+
+def _first_from(path: str, others: list[str]) -> str | None:
+    at = bisect_left(others, path)
+    return others[at] if at < len(others) else None
 
 
 def _missing_settings(spec: Obj) -> dict[str, str]:

@@ -40,7 +40,7 @@ def _grant(plan: Plan, manifest: Obj, needs: "Needs") -> bool:
         if pod and (pins := _free_defaults(plan, node, pod, needs, step)):
             _request(manifest, pins)
             listed = " and ".join(map(str, pins))
-            plan.warnings.append(
+            plan.findings.warn(
                 f"{name_of(manifest)} also gets GPIO {listed}, the board's default for its bus"
             )
             return True

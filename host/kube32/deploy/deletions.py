@@ -87,12 +87,12 @@ def warn(plan: Plan) -> None:
     """Names the users of what is deleted, and suggests --prune only if that would break nothing."""
     for obj in (*plan.deleted, *plan.deleted_others):
         for user in _users_of(plan, obj):
-            plan.warnings.append(f"{user} reads the {obj['kind']} {name_of(obj)}, and will fail without it")
+            plan.findings.warn(f"{user} reads the {obj['kind']} {name_of(obj)}, and will fail without it")
     if plan.unlisted:
         hazards = _prune_hazards(plan)
         advice = f"; pruning is not safe: {hazards}" if hazards else f" until you run {plan.command} --prune"
         subject = f"project {plan.project}" if plan.project else plan.rules_file
-        plan.warnings.append(
+        plan.findings.warn(
             f"{subject} no longer lists {', '.join(plan.unlisted)}; "
             f"unlisted objects stay in the cluster{advice}"
         )

@@ -11,20 +11,18 @@ from kube32.deploy import notes, sequence
 from kube32.deploy.actions import Report
 from kube32.deploy.plan import Plan
 from kube32.deploy.safe_edit import modules
-from kube32.operations.objects import warn
 from kube32.project import program
 
 
 async def show(cluster: Cluster, plan: Plan, *, as_json: bool) -> None:
     """Prints what `carry_out` would do, with its warnings."""
     actions = await sequence.actions_for(cluster, plan, print)
-    actions.print_warnings()
+    cluster.findings.extend(actions.findings)
     # A run gets these two kinds of warning when it applies the objects.
     for step in plan.steps:
-        for warning in step.warnings:
-            warn(f"device/{step.name}: {warning}")
+        cluster.findings.extend(step.warnings)
     if plan.rules:
-        notes.warn_of_rules(plan, plan.rules)
+        cluster.findings.extend(notes.without_shown(plan, plan.rules.rule_set.warnings))
     if as_json:
         items = [
             {"object": each.subject, "change": each.change, "detail": each.detail} for each in actions.changes
@@ -46,7 +44,7 @@ async def carry_out(cluster: Cluster, plan: Plan, report: Report) -> None:
     with _counting_unchanged(plan, report) as brief:
         actions = await sequence.actions_for(cluster, plan, brief)
         async with modules.released(cluster, plan):
-            await actions.run(brief)
+            await actions.run(brief, cluster.findings)
 
 
 @contextmanager

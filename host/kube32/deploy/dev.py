@@ -106,6 +106,7 @@ class _Loop:
 
     async def _run(self) -> None:
         first = self._running is None
+        self._cluster.findings.clear()
         try:
             wanted = project_folder.read(self._folder, self._name, self._flags)
             if wanted.program is None:

@@ -19,7 +19,6 @@ from kube32.deploy.fit import sizing
 from kube32.deploy.plan import Options
 from kube32.model.objects import Obj, is_deleting, is_true, name_of
 from kube32.operations import python_pods
-from kube32.operations.objects import warn
 from kube32.operations.pod_logs import PodLogs
 from kube32.project import folder as project_folder
 from kube32.project import manifests
@@ -110,15 +109,15 @@ class Loop:
     async def _attempt(self) -> None:
         if self._running and not self._crashed:
             self._working = self._running
+        self._cluster.findings.clear()
         try:
             version = await self._read()
             await self._follow(version)
             before = self._running
             if before and before.rest == version.rest and await self._reload(before, version):
                 self._running, self._is_reloaded = version, True
-                for note in version.wanted.notes:
-                    if note not in before.wanted.notes:
-                        warn(note)
+                earlier = set(before.wanted.findings)
+                self._cluster.findings.extend(each for each in version.wanted.findings if each not in earlier)
                 return
             if self._is_reloaded:  # after a refusal, `finish` must still store the running version
                 await workflow.plan(self._cluster, version.wanted, Options(replace=True))

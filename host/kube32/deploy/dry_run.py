@@ -1,6 +1,5 @@
 """What `deploy --dry-run` prints: the objects of a project, without a cluster."""
 
-from kube32.console.errors import UserError
 from kube32.deploy import placement, planning, service_name
 from kube32.deploy.page import layout as page_layout
 from kube32.model.objects import Obj, node_of, spec_of
@@ -15,23 +14,23 @@ from kube32.project.wanted import Wanted
 
 def manifests_of(wanted: Wanted) -> list[Obj]:
     """The objects for kubectl apply, without the Secret. Raises UserError."""
-    wanted.notes += service_name.choose(wanted)
+    wanted.findings.extend(service_name.choose(wanted))
     if wanted.program:
-        project_program.settle_memory(wanted.program, wanted.program.main)
+        wanted.findings.extend(project_program.settle_memory(wanted.program, wanted.program.main))
         placement.pin(wanted.program.main, [node_of(device) for device in wanted.devices], {}, [])
     if wanted.secrets is not None:
         name = project_secrets.name_for(wanted.project)
         project_secrets.attach(
             wanted, project_secrets.manifest(name, project_secrets.encoded(wanted.secrets), {})
         )
-        wanted.notes.append(
+        wanted.findings.warn(
             f"{project_secrets.FILE} is not printed; create the Secret {name} with its values"
         )
     for obj in wanted.objects:
         delivery.wrap(obj, ())
     objects, count = [label(obj, wanted.project) for obj in wanted.objects], len(wanted.entries)
     rules = wanted.printed_rule_objects()
-    wanted.notes += content.manifest_notes(wanted)
+    wanted.findings.warn(*content.manifest_gaps(wanted))
     layout = page_layout.manifests(wanted, content.devices_of(wanted, rules))
     return [*objects[:count], *rules, *objects[count:], *layout, *content.manifests_of(wanted, rules)]
 
@@ -40,4 +39,4 @@ def check_drivers(project: DeviceProject) -> None:
     """Checks the names of drivers and pins, for a command that has no API server to ask. Raises UserError."""
     for entry in project.entries:
         if device_settings._driver_problems(spec_of(entry.device)):
-            raise UserError(planning._mistake_in(entry))
+            raise planning._mistakes_in(entry)[0]

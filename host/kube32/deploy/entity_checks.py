@@ -6,6 +6,7 @@ import orjson
 
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.devices import RemoteDevice
+from kube32.console.findings import Finding, device_warning
 from kube32.contract.data import load
 from kube32.contract.devices import DESCRIPTIONS, setting_key
 from kube32.contract.mqtt import BOUNDS, ENTITIES
@@ -23,7 +24,7 @@ _LEAST_STEP, _LONGEST_TEXT = 0.001, 255  # in Home Assistant
 
 async def warnings(
     client: ApiClient, device: Obj, rule_set: RuleSet | None = None, devices: Collection[Obj] = ()
-) -> list[str]:
+) -> list[Finding]:
     """For a Device whose driver runs. `rule_set` and `devices` are its project's."""
     if not spec_of(device).get("image"):
         return []
@@ -36,15 +37,17 @@ async def warnings(
 
 def in_description(
     device: Obj, description: Obj, rule_set: RuleSet | None, devices: Collection[Obj]
-) -> list[str]:
+) -> list[Finding]:
     """As `warnings`, for a description that the driver has given or will give."""
     config = spec_of(device).get("config", {})
-    found = [*problems(Description.of_remote(description)), *unprotected(config, description)]
-    found += unguarded(device, description, rule_set)
-    found += peer_checks.in_references_to(device, description, devices)
+    name = name_of(device)
+    found = [device_warning(name, each) for each in problems(Description.of_remote(description))]
+    found += [device_warning(name, message, key) for key, message in unprotected(config, description)]
+    others = [*unguarded(device, description, rule_set)]
+    others += peer_checks.in_references_to(device, description, devices)
     if "python" not in spec_of(device):
-        found += [*unrestored(config, description), *unserved(description)]
-    return found
+        others += [*unrestored(config, description), *unserved(description)]
+    return found + [device_warning(name, each) for each in others]
 
 
 def unguarded(device: Obj, description: Obj, rule_set: RuleSet | None) -> Iterator[str]:
@@ -100,7 +103,7 @@ def _plain_entities(description: Obj) -> list[str]:
     return [name for name in further if name not in description.get("outputs", ())]
 
 
-def unprotected(config: Obj, description: Obj) -> Iterator[str]:
+def unprotected(config: Obj, description: Obj) -> Iterator[peer_checks.Problem]:
     """The outputs that a setting leaves out, and the settings that name no output."""
     main, named = model_outputs.main_of(description), description.get("outputs", [])
     outputs = [*[main] * (main == model_outputs.MAIN), *named]
@@ -108,7 +111,7 @@ def unprotected(config: Obj, description: Obj) -> Iterator[str]:
         owner, _, setting = key.partition(".")
         is_known = setting_key(owner) in map(setting_key, outputs) or (owner == model_outputs.ALL and outputs)
         if setting_key(setting) in model_outputs.SETTINGS and not is_known:
-            yield f"the setting {key} has no effect: {unknown('output', owner, outputs, 'the driver')}"
+            yield key, f"the setting {key} has no effect: {unknown('output', owner, outputs, 'the driver')}"
     settings = {setting_key(key): value for key, value in config.items()}
     for key in model_outputs.SETTINGS:
         left_out = [
@@ -118,14 +121,16 @@ def unprotected(config: Obj, description: Obj) -> Iterator[str]:
         ]
         if key in settings and left_out and (key == "max-on-s" or not main):
             yield (
+                key,
                 f"{key} leaves out {', '.join(left_out)}; write all.{key} for every output, "
-                f"or name those that you mean, as in {main or left_out[0]}.{key}"
+                f"or name those that you mean, as in {main or left_out[0]}.{key}",
             )
     plain = _plain_entities(description)
     if plain and settings.keys() & {"max-on-s", "all-max-on-s"}:
         yield (
+            "max-on-s",
             f"max-on-s leaves out {', '.join(plain)}, which the driver does not serve as outputs; "
-            "use @driver.outputs in Python or OUTPUT_ENTITIES in C, or write on.max-on-s"
+            "use @driver.outputs in Python or OUTPUT_ENTITIES in C, or write on.max-on-s",
         )
 
 
@@ -141,19 +146,19 @@ def missing_output(name: str, descriptions: Mapping[str, Obj]) -> str:
     return ""
 
 
-def missing_peers(device: Obj, names: Collection[str]) -> Iterator[str]:
+def missing_peers(device: Obj, names: Collection[str]) -> Iterator[peer_checks.Problem]:
     """The inputs, and the settings of a `cover` or `thermostat`, that name no existing Device."""
     spec = spec_of(device)
     for peer in spec.get("inputs") or ():
         if peer not in names:
-            yield f"inputs: {unknown('Device', peer, names)}"
+            yield "", f"inputs: {unknown('Device', peer, names)}"
     if spec.get("image") or spec.get("driver") not in ("cover", "thermostat"):
         return
     settings = DESCRIPTIONS[spec["driver"]]["config"]
     for key, value in spec.get("config", {}).items():
         peer = str(value).lstrip("{").partition(".")[0]
         if settings.get(setting_key(key), {}).get("type") == "text" and peer not in names:
-            yield f"{key}: {unknown('Device', peer, names)}"
+            yield key, f"{key}: {unknown('Device', peer, names)}"
 
 
 def problems(description: Description) -> Iterator[str]:

@@ -1,22 +1,26 @@
 """Names the environment variables that a project's Python code reads, and that nothing sets."""
 
 import difflib
+import itertools
 import re
 from collections.abc import Collection, Iterator
 
+from kube32.console.findings import Finding
 from kube32.controllers.devices.objects import pod_of
 from kube32.model.objects import Obj, name_of
 from kube32.project import manifests, secrets
 from kube32.project.wanted import Wanted
 
 _FROM_THE_NODE = re.compile(r"HOSTNAME|.*_SERVICE_(HOST|PORT).*")
+_MOST_SUGGESTIONS = 100  # each compares a name with all secrets
 
 
-def warnings(wanted: Wanted, stored: Collection[Obj]) -> Iterator[str]:
+def warnings(wanted: Wanted, stored: Collection[Obj]) -> Iterator[Finding]:
     """`stored` has the valid objects as the cluster will have them, with the known Secrets and ConfigMaps."""
     objects = {(obj["kind"], name_of(obj)): obj for obj in stored}
     read = {each.name for _, program in wanted.python_programs for each in program.variable_reads}
     unread = sorted((wanted.secrets or {}).keys() - read)
+    unset = itertools.count()
     has_file = wanted.secrets or wanted.secrets_file != secrets.FILE
     remedy = f"add it to {wanted.secrets_file}" if has_file else f"create {secrets.FILE} with it"
     for manifest, program in wanted.python_programs:
@@ -27,11 +31,14 @@ def warnings(wanted: Wanted, stored: Collection[Obj]) -> Iterator[str]:
         for each in program.variable_reads:
             if each.name in given or _FROM_THE_NODE.fullmatch(each.name):
                 continue
-            problem = f"{each.place}: nothing sets the variable {each.name!r}"
-            if close := difflib.get_close_matches(each.name.upper(), unread, 1, 0.8):
-                yield f"{problem}; did you mean {close[0]!r} of {wanted.secrets_file}?"
+            problem = f"nothing sets the variable {each.name!r}"
+            candidates = unread if next(unset) < _MOST_SUGGESTIONS else ()
+            if close := difflib.get_close_matches(each.name.upper(), candidates, 1, 0.8):
+                yield each.place.warning(f"{problem}; did you mean {close[0]!r} of {wanted.secrets_file}?")
             elif not each.is_optional:
-                yield f"{problem}, so its value is None; {remedy}, or give the call a default"
+                yield each.place.warning(
+                    f"{problem}, so its value is None; {remedy}, or give the call a default"
+                )
 
 
 def _variables_of(obj: Obj, objects: dict[tuple[str, str], Obj]) -> set[str] | None:

@@ -21,7 +21,6 @@ from kube32.model.needs import volume_claims
 from kube32.model.objects import Obj, annotation, name_of, namespace_of, node_of, spec_of
 from kube32.operations import node_folder
 from kube32.operations.node_folder import NodeFolder, copyable, files_of
-from kube32.operations.objects import warn
 from kube32.project import manifests
 
 _KIND = "PersistentVolumeClaim"
@@ -54,7 +53,7 @@ async def actions_for(cluster: Cluster, found: Inventory, change: Change, source
         if spec_of(claims.get(name, {})).get("volumeName"):
             await _add_claim(actions, cluster, found, change, claims[name], source)
         elif source and name in claims_in(change.before):
-            actions.warnings.append(f"any files of the volume {name} stay on node {source}")
+            actions.findings.warn(f"any files of the volume {name} stay on node {source}")
     return actions
 
 
@@ -98,7 +97,7 @@ async def _name_staying(
 ) -> None:
     sizes, obstacle = await _inspect(found, folder)
     if files_of(sizes) or (obstacle and _has_storage(found, folder.node)):
-        actions.warnings.append(_staying(claim, folder, list(sizes), f"the program uses those of {used}"))
+        actions.findings.warn(_staying(claim, folder, list(sizes), f"the program uses those of {used}"))
 
 
 def _staying(claim: Obj, folder: NodeFolder, files: list[str], cause: str) -> str:
@@ -149,10 +148,10 @@ async def _add_copy(
     obstacle = unreadable or unwritable or _other_user(found, change, claim)
     if obstacle := obstacle or await _shortage(found, new, sizes, present):
         if sizes or unreadable:
-            actions.warnings.append(_staying(claim, old, list(sizes), obstacle))
+            actions.findings.warn(_staying(claim, old, list(sizes), obstacle))
         return
     if not _has_storage(found, old.node):
-        actions.warnings.append(f"node {old.node} has no microSD card, so no files of {subject} are copied")
+        actions.findings.warn(f"node {old.node} has no microSD card, so no files of {subject} are copied")
         return
     names = copyable(sizes, old, new)
     if rest := sorted(sizes.keys() - names):
@@ -162,12 +161,12 @@ async def _add_copy(
             remedy = "; a microSD card refuses some characters"
         elif any(map(flash_storage.capacity_of, nodes)):
             remedy = ""
-        actions.warnings.append(
+        actions.findings.warn(
             f"files of {subject} ({_listed(rest)}) stay on node {old.node}, because their name or size does not "
             f"allow an upload{remedy}"
         )
     if files_of(present):
-        actions.warnings.append(
+        actions.findings.warn(
             f"the copy replaces earlier files of {subject} ({_listed(list(present))}) on node {new.node}; "
             "any whose content would be lost is set aside and named"
         )
@@ -206,7 +205,9 @@ async def _copy(claim: Obj, old: NodeFolder, new: NodeFolder) -> None:
     """Lists the files again, because the program has run since the plan."""
 
     def name_set_aside(name: str, url: str) -> None:
-        warn(f"the earlier {_shown(name)} of node {new.node} is set aside: kubectl get --raw {url}")
+        new.new.cluster.findings.warn(
+            f"the earlier {_shown(name)} of node {new.node} is set aside: kubectl get --raw {url}"
+        )
 
     try:
         await node_folder.mirror(old, new, name_set_aside)

@@ -22,7 +22,6 @@ from kube32.model.objects import (
     status_of,
 )
 from kube32.model.policies import moves_by_itself
-from kube32.operations import objects
 from kube32.operations.migration import checkpoints
 
 
@@ -108,7 +107,9 @@ async def migrate(cluster: Cluster, pod: Obj, home: str) -> bool:
         cause = error.message
     if await _has_arrived(cluster, pod, home):
         return True
-    objects.warn(f"the program could not return to node {home}, and so does not run offline: {cause}")
+    cluster.findings.warn(
+        f"the program could not return to node {home}, and so does not run offline: {cause}"
+    )
     await mark_displaced(cluster, pod)
     return False
 

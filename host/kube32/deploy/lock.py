@@ -18,7 +18,6 @@ from kube32.contract import text
 from kube32.deploy.safe_edit import modules
 from kube32.model.objects import Obj, spec_of, uid_of
 from kube32.model.projects import project_of
-from kube32.operations.objects import warn
 from kube32.rules import pod_name
 
 LEASE = "kube32-deploy"
@@ -80,7 +79,9 @@ async def _acquire(cluster: Cluster, subject: str) -> Obj | None:
         except ApiError as error:
             if error.reason == "StorageFull" or error.has_cause(text.causes.capacity_exceeded()):
                 # Removing or pruning a project is the way out of this.
-                warn(f"other commands are not locked out, because the cluster is full: {error.message}")
+                cluster.findings.warn(
+                    f"other commands are not locked out, because the cluster is full: {error.message}"
+                )
                 return None
             if error.code in (HTTPStatus.FORBIDDEN, HTTPStatus.NOT_FOUND):
                 return None

@@ -12,7 +12,6 @@ from kube32.deploy import inventory, lookup
 from kube32.model.objects import Obj, controller_of, name_of, status_of
 from kube32.model.projects import project_of
 from kube32.model.rule_sets import rules_of
-from kube32.operations.objects import warn
 from kube32.operations.pod_logs import PodLogs
 from kube32.operations.rules.log import _project_zone, local_line
 from kube32.system import shell
@@ -90,7 +89,7 @@ class _ProjectLogs(PodLogs):
                 return list(filter(None, (await response.read()).split(b"\n")))
         except (ApiError, OSError) as error:
             if query["previous"] == "false":
-                warn(
+                self._cluster.findings.warn(
                     f"cannot read the log of pod {name_of(pod)}: {str(error) or 'its node is not responding'}"
                 )
             return []

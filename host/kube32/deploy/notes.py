@@ -4,44 +4,39 @@ A digest of each printed note is kept in an annotation of one of the project's o
 """
 
 import hashlib
-import re
 from collections.abc import Iterable
 from contextlib import suppress
 
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
-from kube32.console.findings import Note
+from kube32.console.findings import Finding, Findings, Severity
 from kube32.deploy.plan import Plan
 from kube32.model.objects import annotation, name_of, namespace_of
 from kube32.model.projects import owners_of
 from kube32.operations import objects
-from kube32.rules import Compiled
 
 _ANNOTATION = "kube32.io/shown-notes"
 _MOST_NOTES = 64
-_PLACE = re.compile(r"^.*?:\d+: ")  # a note that moves to another line or folder is not new
 
 
-def without_shown(plan: Plan, warnings: Iterable[str]) -> list[str]:
+def digest_of(note: Finding) -> str:
+    """Clusters store it. It leaves out a place with a line, because a note that moves is not new."""
+    text = note.message if note.line else str(note)
+    return hashlib.sha256(text.encode(errors="replace")).hexdigest()[:6]
+
+
+def without_shown(plan: Plan, findings: Iterable[Finding]) -> Findings:
     """Leaves out the notes that an earlier deploy has printed, and adds all notes to those that `record` keeps."""
     own = plan.inventory.objects_of(plan.project)
     shown = {digest for obj in own for digest in (annotation(obj, _ANNOTATION) or "").split(",")}
-    kept = []
-    for warning in warnings:
-        if isinstance(warning, Note):
-            digest = hashlib.sha256(_PLACE.sub("", warning).encode(errors="replace")).hexdigest()[:6]
-            plan.notes.add(digest)
+    kept = Findings()
+    for finding in findings:
+        if finding.severity is Severity.NOTE:
+            plan.note_digests.add(digest := digest_of(finding))
             if digest in shown:
                 continue
-        kept.append(warning)
+        kept.add(finding)
     return kept
-
-
-def warn_of_rules(plan: Plan, compiled: Compiled) -> None:
-    """Prints the compiler's warnings and new notes."""
-    warnings = [type(text)(f"{plan.rules_file}:{line}: {text}") for line, text in compiled.rule_set.warnings]
-    for warning in without_shown(plan, warnings):
-        objects.warn(warning)
 
 
 async def record(cluster: Cluster, plan: Plan) -> None:
@@ -49,7 +44,7 @@ async def record(cluster: Cluster, plan: Plan) -> None:
     candidates = [(step.manifest, step.before) for step in plan.steps]
     if plan.main and plan.main.kind == "Deployment":
         candidates.append((plan.main.manifest, plan.main.before))
-    digests = ",".join(sorted(plan.notes)[:_MOST_NOTES]) or None
+    digests = ",".join(sorted(plan.note_digests)[:_MOST_NOTES]) or None
     for manifest, before in candidates:
         if not plan.project or owners_of(manifest) != [plan.project]:
             continue

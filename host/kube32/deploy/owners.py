@@ -52,7 +52,7 @@ def check_devices(plan: Plan, rules: str, options: Options) -> None:
             cause = f"already exists, and rules/{rules_of(users[0])} uses it"
         else:
             continue
-        raise UserError(f"{step.place}: the Device {step.name} {cause}; rename it, {_FORCE}", 1)
+        raise step.place.error(f"the Device {step.name} {cause}; rename it, {_FORCE}", 1)
 
 
 def _has_same_rules(plan: Plan, name: str) -> bool:

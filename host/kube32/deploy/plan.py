@@ -4,6 +4,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from kube32.console.findings import Finding, Findings, Place
 from kube32.deploy.change import Change
 from kube32.deploy.inventory import Inventory
 from kube32.model.devices import home_of
@@ -23,7 +24,7 @@ class Options:
     the deletion of a bare pod that has the program's name.
 
     `strict` also refuses what only may exceed a board's limits. Otherwise that goes to `warn_of_limit`, or the
-    plan's warnings.
+    plan's findings.
     """
 
     prune: bool = False
@@ -31,23 +32,23 @@ class Options:
     plugs_parts: bool = True
     replace: bool = False
     strict: bool = False
-    warn_of_limit: Callable[[str], None] | None = None
+    warn_of_limit: Callable[[Finding], None] | None = None
 
 
 @dataclass(frozen=True, slots=True)
 class Step:
     """A Device or number of the files. `before` is {} if it is new, and `after` is what the API server would store.
 
-    `node` is "" if the scheduler will choose it. `place` is the file and line. A Device of pod.yaml `may_wait`:
+    `node` is "" if the scheduler will choose it. A Device of pod.yaml `may_wait`:
     it is deployed even if it cannot start yet.
     """
 
     manifest: Obj
-    place: str
+    place: Place
     before: Obj
     after: Obj
     node: str
-    warnings: tuple[str, ...] = ()
+    warnings: tuple[Finding, ...] = ()
     may_wait: bool = False
 
     @property
@@ -105,7 +106,9 @@ class Plan:
     changes: list[Change] = field(default_factory=list)
     deleted_others: list[Obj] = field(default_factory=list)
     released: list[Obj] = field(default_factory=list)
-    warnings: list[str] = field(default_factory=list)
+    findings: Findings = field(default_factory=Findings)
+    explained: set[str] = field(default_factory=set)
+    """The shortages that one of the `findings` already has as its cause."""
     kept: set[str] = field(default_factory=set)
     """Objects that the files do not list, but that this plan still uses, as in "secret/NAME"."""
     prune_hazard: str = ""
@@ -122,8 +125,7 @@ class Plan:
     home: str = ""
     """As in Wanted."""
     layout: Layout = field(default_factory=Layout)
-    notes: set[str] = field(default_factory=set)
-    """The digests of its notes."""
+    note_digests: set[str] = field(default_factory=set)
     has_reserved_modules: bool = False
     """Whether temporary Modules exist for it."""
 

@@ -1,7 +1,6 @@
 """Compares a project's files with the cluster, and refuses what could not be completed."""
 
 import copy
-import re
 from contextlib import suppress
 from dataclasses import replace
 from http import HTTPStatus
@@ -10,6 +9,7 @@ from pathlib import Path
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
 from kube32.console.errors import UserError
+from kube32.console.findings import Place, device_warning
 from kube32.contract import NAMES, text
 from kube32.deploy import (
     default_pins,
@@ -44,7 +44,7 @@ from kube32.project.device_project import bind
 from kube32.project.files import DEVICES, MANIFEST
 from kube32.project.ownership import claim, label
 from kube32.project.wanted import Wanted
-from kube32.rules import LABEL, Compiled, compile_text, pod_name
+from kube32.rules import LABEL, Compiled, compile_text, pod_name, read_file
 from kube32.rules.model import unknown
 from kube32.rules.objects import name_in
 
@@ -53,7 +53,8 @@ async def make(
     cluster: Cluster, project: str, entries: list[Entry], rules: Path | None, node: str, options: Options
 ) -> Plan:
     """`node` is "" or the one for everything. Raises UserError, ApiError."""
-    return await _make(cluster, Wanted(project, entries, rules, node), options)
+    wanted = Wanted(project, entries, rules, node, rules_text=read_file(rules) if rules else "")
+    return await _make(cluster, wanted, options)
 
 
 async def _make(cluster: Cluster, wanted: Wanted, options: Options) -> Plan:
@@ -74,7 +75,7 @@ async def _make(cluster: Cluster, wanted: Wanted, options: Options) -> Plan:
         from kube32.deploy import stored_choices  # slow to import
         from kube32.deploy.fit import python_memory
 
-        plan.warnings += python_memory.warnings(wanted)
+        plan.findings.extend(python_memory.warnings(wanted))
     await secret_plan.add(cluster, plan, wanted, options)
     await _add_devices(cluster, plan, wanted)
     owners.check_devices(plan, rules, options)
@@ -113,8 +114,8 @@ async def _make(cluster: Cluster, wanted: Wanted, options: Options) -> Plan:
     deletions.warn(plan)
     _warn_of_unknown_devices(plan)
     stored = [*found.others, *(step.after for step in plan.steps), *(change.after for change in plan.changes)]
-    plan.warnings += environment.warnings(wanted, stored)
-    plan.warnings += settings.expiry_warnings(wanted, found.devices)
+    plan.findings.extend(environment.warnings(wanted, stored))
+    plan.findings.extend(settings.expiry_warnings(wanted, found.devices))
     return plan
 
 
@@ -123,10 +124,10 @@ async def _check_boards(cluster: Cluster, plan: Plan, wanted: Wanted, options: O
     verdict = board.judge(plan, wanted, sites)
     problems, plan.capacity = verdict.problems, verdict.table
     if refused := [each for each in problems if options.strict or each in verdict.refused]:
-        raise UserError("\n".join(refused), 1)
-    warn = options.warn_of_limit or plan.warnings.append
+        raise UserError("\n".join(map(str, refused)), 1)
+    warn = options.warn_of_limit or plan.findings.add
     for problem in problems:
-        if not any(warning.endswith(f": {problem}") for warning in plan.warnings):
+        if problem.message not in plan.explained:
             warn(problem)
 
 
@@ -143,18 +144,19 @@ async def _preview_again(cluster: Cluster, plan: Plan, edited: list[Obj]) -> Non
 
 def _warn_of_unknown_devices(plan: Plan, *, is_complete: bool = False) -> None:
     """They are not refused, because another project may add them later."""
-    names = sorted({*plan.inventory.devices, *(step.name for step in plan.steps)})
-    devices = [*plan.inventory.devices.values(), *(step.after for step in plan.steps)]
+    own = [step.after for step in plan.steps]
+    peers = peer_checks.Peers([*plan.inventory.devices.values(), *own])
+    names = dict.fromkeys(sorted(peers.known))
     rule_set = plan.rules.rule_set if plan.rules else None
     for step in plan.steps:
-        problems = [*missing_peers(step.after, names), *peer_checks.problems(step.after, devices, rule_set)]
+        problems = [*missing_peers(step.after, names), *peer_checks.problems(step.after, peers, rule_set)]
+        plan.findings.extend(device_warning(step.name, message, key) for key, message in problems)
         if description := plan.descriptions.get(step.name):
-            own = [each.after for each in plan.steps]
-            problems += entity_checks.in_description(step.after, description, rule_set, own)
-        plan.warnings += [f"device/{step.name}: {each}" for each in problems]
+            plan.findings.extend(entity_checks.in_description(step.after, description, rule_set, own))
     is_complete = is_complete or bool(names)  # no names may mean that the user cannot list Devices
     if is_complete and plan.program and plan.program.script and plan.program.main["kind"] != "Device":
         missing = sorted(plan.program.script.program.needs.devices.difference(names))
+        places = _first_mentions(plan.program.script.program.files) if missing else {}
         for name in missing:
             if "." in name:  # it may also be NAME.NAMESPACE, which is not in the inventory
                 problem = entity_checks.missing_output(
@@ -163,17 +165,18 @@ def _warn_of_unknown_devices(plan: Plan, *, is_complete: bool = False) -> None:
             else:
                 problem = str(unknown("Device", name, names))
             if problem:
-                place = _first_mention(name, plan.program.script.program.files)
-                plan.warnings.append(f"{place}the program: {problem}")
+                plan.findings.add(places.get(name, Place()).warning(f"the program: {problem}"))
 
 
-def _first_mention(name: str, files: tuple[Path, ...]) -> str:
-    """The place of a string literal, as the start of a message; or ""."""
+def _first_mentions(files: tuple[Path, ...]) -> dict[str, Place]:
+    """The place of each text between quotes."""
+    places: dict[str, Place] = {}
     for file in files:
         for number, line in enumerate(file_at(file).text.split("\n"), 1):
-            if f'"{name}"' in line or f"'{name}'" in line:
-                return f"{file}:{number}: "
-    return ""
+            for quote in "\"'":
+                for literal in line.split(quote)[1:-1]:
+                    places.setdefault(literal, Place(file, number))
+    return places
 
 
 async def _inventory(cluster: Cluster, wanted: Wanted) -> Inventory:
@@ -189,12 +192,12 @@ async def _add_devices(cluster: Cluster, plan: Plan, wanted: Wanted) -> None:
     _choose_nodes([entry.device for entry in wanted.entries], plan.inventory)
     for entry in wanted.entries:
         plan.steps.append(await _step(cluster, plan, entry))
-    plan.warnings += await pushed_drivers.unused_settings_of(
-        cluster.client, [e.device for e in wanted.entries]
+    plan.findings.extend(
+        await pushed_drivers.unused_settings_of(cluster.client, [e.device for e in wanted.entries])
     )
     for obj in wanted.program.objects if wanted.program else ():
         if resource_for(obj).kind == "Device" and namespace_of(obj) in ("", cluster.namespace):
-            plan.steps.append(await _step(cluster, plan, Entry(obj, MANIFEST), may_wait=True))
+            plan.steps.append(await _step(cluster, plan, Entry(obj, Place(Path(MANIFEST))), may_wait=True))
 
 
 async def _schedule_elsewhere(cluster: Cluster, plan: Plan, cause: str) -> bool:
@@ -205,7 +208,7 @@ async def _schedule_elsewhere(cluster: Cluster, plan: Plan, cause: str) -> bool:
     del spec_of(manifests.pod_of(main.manifest) or {})["nodeName"]
     main.after = (await workloads.change_for(cluster, plan, main.manifest, main.before)).after
     await capacity.check(cluster, plan)
-    plan.warnings.append(f"the program runs on another node than its Devices, and so not offline: {cause}")
+    plan.findings.warn(f"the program runs on another node than its Devices, and so not offline: {cause}")
     return True
 
 
@@ -259,20 +262,18 @@ async def _step(cluster: Cluster, plan: Plan, entry: Entry, *, may_wait: bool = 
         if error.code in (HTTPStatus.UNAUTHORIZED, HTTPStatus.FORBIDDEN) or error.is_temporary:
             raise modules.refusal(f"device/{name_of(device)}", error) from None
         if not (error.is_not_found and plan.program):  # pod.yaml may create the namespace
-            raise UserError(_mistake_in(entry) or f"{entry.place}: {error.message}") from None
+            raise next(iter(_mistakes_in(entry)), entry.place.error(error.message)) from None
         after = device
-    return Step(
-        device, entry.place, before, after, _node_for(after, before, nodes), tuple(warnings), may_wait
-    )
+    of_server = tuple(device_warning(name_of(device), message) for message in warnings)
+    return Step(device, entry.place, before, after, _node_for(after, before, nodes), of_server, may_wait)
 
 
-def _mistake_in(entry: Entry) -> str:
-    """The first error of a refused Device in the words of `check`, or ""."""
+def _mistakes_in(entry: Entry) -> list[UserError]:
+    """Those of a refused Device, in the words of `check`."""
     from kube32.deploy import admission
     from kube32.project import lines  # slow to import
 
-    file = Path(re.sub(r":[0-9]+$", "", entry.place))
-    return next(iter(admission.validate(entry.device, lines.Lines(file)).errors), "")
+    return admission.validate(entry.device, lines.Lines(entry.place.file or Path())).errors
 
 
 def _node_for(device: Obj, before: Obj, nodes: dict[str, Obj] | None) -> str:
@@ -301,7 +302,7 @@ async def _add_rules(cluster: Cluster, plan: Plan, name: str, options: Options) 
     for number in plan.rules.numbers:
         if not node_of(number):
             raise UserError(f"{name_of(number)} could be on several nodes; set its 'node'", file=file)
-        plan.steps.append(await _step(cluster, plan, Entry(number, str(file))))
+        plan.steps.append(await _step(cluster, plan, Entry(number, Place(file))))
     for obj in (plan.rules.summary, plan.rules.pod):
         current = await cluster.found(obj["kind"], name_of(obj))
         if current is not None and rules_of(current) != name:

@@ -4,12 +4,13 @@ from collections.abc import Iterable
 from contextlib import suppress
 
 from kube32.client.api import ApiClient, ApiError
+from kube32.console.findings import Finding
 from kube32.contract import NAMES, resource_of
 from kube32.model.objects import Obj, spec_of
 from kube32.project.unused_settings import in_module
 
 
-async def unused_settings_of(client: ApiClient, devices: Iterable[Obj]) -> list[str]:
+async def unused_settings_of(client: ApiClient, devices: Iterable[Obj]) -> list[Finding]:
     """A warning for each setting, as far as this user may read the Modules."""
     found = []
     for device in devices:

@@ -45,7 +45,7 @@ async def find(cluster: Cluster, written: str, *, force: bool) -> Removal:
     cluster, name, folder = lookup.project_for(cluster, written)
     found = await inventory.read(cluster)
     if written != name and found.objects_of(written):
-        operations_objects.warn(
+        cluster.findings.warn(
             f"{written} is the folder of project {name}; for project {written}, write project/{written}"
         )
     plan = Plan(name, found)
@@ -65,8 +65,7 @@ async def find(cluster: Cluster, written: str, *, force: bool) -> Removal:
         raise lookup.unknown_project(name, found)
     plan.deleted = removal.devices
     deletions.warn(plan)
-    for warning in plan.warnings:
-        operations_objects.warn(warning)
+    cluster.findings.extend(plan.findings)
     if not force:
         owners.check_unused(found, removal.devices, set(removal.rules))
     return removal
@@ -129,7 +128,7 @@ async def describe(cluster: Cluster, removal: Removal) -> list[str]:
 async def carry_out(cluster: Cluster, removal: Removal) -> None:
     """Raises UserError, ApiError."""
     actions = await _actions_for(cluster, removal)
-    await actions.run(print)
+    await actions.run(print, cluster.findings)
 
 
 async def _actions_for(cluster: Cluster, removal: Removal) -> Actions:
@@ -169,7 +168,7 @@ def _add_others(actions: Actions, cluster: Cluster, found: Inventory, objects: l
             actions.add(partial(_delete, cluster, obj), deletions.title(obj), _fate_of_other(found, obj))
         for pod in (pod for obj in objects for pod in found.pods_of(obj)):
             if found.is_down(node_of(pod)):
-                actions.warnings.append(f"pod/{name_of(pod)} may run until node {node_of(pod)} reconnects")
+                actions.findings.warn(f"pod/{name_of(pod)} may run until node {node_of(pod)} reconnects")
             else:
                 actions.add(partial(operations_objects.wait_until_gone, cluster, [pod]))
 
@@ -200,7 +199,7 @@ async def _add_devices(actions: Actions, cluster: Cluster, found: Inventory, dev
         for device in devices:
             subject, node = f"device/{name_of(device)}", home_of(device)
             if found.is_down(node) and node in (found.nodes or ()):
-                actions.warnings.append(stopping_drivers.unreachable(device, node))
+                actions.findings.warn(stopping_drivers.unreachable(device, node))
             else:
                 actions.add(partial(stopping_drivers.prepare, cluster, device))
             actions.add(partial(_delete, cluster, device), subject, await fate_of(cluster, found, device))

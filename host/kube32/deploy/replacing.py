@@ -10,6 +10,7 @@ from http import HTTPStatus
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
 from kube32.console.errors import UserError
+from kube32.console.findings import Place
 from kube32.deploy import claims, homing, saved_state, workloads
 from kube32.deploy import files as deploy_files
 from kube32.deploy.actions import Actions
@@ -79,17 +80,19 @@ async def add_change(actions: Actions, cluster: Cluster, plan: Plan, change: Cha
     subject = objects.title(change.manifest)
     if move:
         warn_if_down(actions, found, move.source)
-        actions.warnings += move.choice.warnings if move.choice else []
+        actions.findings.extend(move.choice.findings if move.choice else ())
     if move and move.obstacle:
         what = "its saved state" if move.choice and move.choice.record else "any saved state"
-        actions.warnings.append(
+        actions.findings.warn(
             saved_state.loss("the program", move.choice, what, move.obstacle, force=plan.force)
         )
-    actions.warnings += [
-        f"pod {name_of(pod)} crashed before this deploy, which does not restart it, so its error may be out of "
-        f"date. To start it now: kubectl delete pod{cluster.namespace_option} {name_of(pod)}"
+    actions.findings.extend(
+        Place().warning(
+            f"pod {name_of(pod)} crashed before this deploy, which does not restart it, so its error may be out of "
+            f"date. To start it now: kubectl delete pod{cluster.namespace_option} {name_of(pod)}"
+        )
         for pod in change.crashed_pods
-    ]
+    )
     # Without an edit, nothing else would replace the pod.
     needs_stop = move and (move.state or files.items or found.is_down(move.source) or not change.restarts)
     if change.replaces_pods and not change.stops_first and any(step.restarts for step in plan.steps):
@@ -97,7 +100,7 @@ async def add_change(actions: Actions, cluster: Cluster, plan: Plan, change: Cha
     if not change.stops_first and (needs_stop or _is_replaced(change)):
         add_stop(actions, cluster, found, change, "until it has moved")
     actions.items += files.items
-    actions.warnings += files.warnings
+    actions.findings.extend(files.findings)
     if change.restarts and deploy_files.claims_in(change.after):
         actions.add(partial(claims.prepare, cluster, change))
     apply = partial(_apply, cluster, plan, change, move)
@@ -125,7 +128,7 @@ def add_stop(actions: Actions, cluster: Cluster, found: Inventory, change: Chang
 def warn_if_down(actions: Actions, found: Inventory, node: str) -> None:
     """For a node that the project leaves."""
     if node in (found.nodes or ()) and found.is_down(node):
-        actions.warnings.append(
+        actions.findings.warn(
             f"the project may also run on node {node}, with its outputs on, until that reconnects"
         )
 

@@ -24,7 +24,7 @@ from kube32.model.objects import (
 )
 from kube32.model.projects import project_of
 from kube32.operations import rollout
-from kube32.operations.objects import MANAGER, warn
+from kube32.operations.objects import MANAGER
 from kube32.rules import LABEL, Compiled, pod_name
 from kube32.rules.model import RuleSet
 from kube32.rules.objects import PROGRAM_ANNOTATION, _unresolved
@@ -58,7 +58,7 @@ async def run(cluster: Cluster, compiled: Compiled, earlier_pod: Obj, report: Ca
         await cluster.client.apply("Pod", compiled.pod, cluster.namespace, manager=MANAGER)
     status = await _running(cluster, compiled, _UPDATE_S if is_kept and is_true(pod, "Ready") else _START_S)
     report(f"rules/{name} {rules_outcome(earlier_pod, compiled.pod)}: {overview(compiled)}")
-    _warn_about(compiled, status, summary)
+    _warn_about(cluster, compiled, status, summary)
     await _warn_about_rivals(cluster, compiled.rule_set, project_of(compiled.summary))
 
 
@@ -70,17 +70,19 @@ async def _warn_about_rivals(cluster: Cluster, rule_set: RuleSet, project: str) 
             advice = f"if it is an old copy, run kube32-cli{cluster.namespace_option} rules delete {name}"
             if project and project_of(other) not in ("", project):
                 advice = f"it belongs to project {project_of(other)}"
-            warn(f"rules/{name} also drives {', '.join(shared)}; {advice}")
+            cluster.findings.warn(f"rules/{name} also drives {', '.join(shared)}; {advice}")
 
 
-def _warn_about(compiled: Compiled, status: Obj, earlier: Obj | None) -> None:
+def _warn_about(cluster: Cluster, compiled: Compiled, status: Obj, earlier: Obj | None) -> None:
     if status["unavailable"]:
-        warn(f"no reading yet from {', '.join(status['unavailable'])}; see kube32-cli devices")
+        cluster.findings.warn(
+            f"no reading yet from {', '.join(status['unavailable'])}; see kube32-cli devices"
+        )
     if not status["clock"] and compiled.rule_set.uses_clock:
-        warn("the node's clock is not set, so rules with times or days wait for it")
+        cluster.findings.warn("the node's clock is not set, so rules with times or days wait for it")
     devices = set(filter(None, ((earlier or {}).get("data") or {}).get("devices", "").split(",")))
     if devices and devices.isdisjoint(compiled.rule_set.devices):
-        warn(
+        cluster.findings.warn(
             f"this replaced rules for {', '.join(sorted(devices))}; to run two files, give each its own 'name'"
         )
 

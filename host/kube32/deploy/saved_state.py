@@ -12,12 +12,13 @@ from dataclasses import dataclass, field, replace
 from kube32.client import saved_states
 from kube32.client.cluster import Cluster
 from kube32.console.errors import UserError
+from kube32.console.findings import Findings
 from kube32.contract import NAMES
 from kube32.deploy.inventory import Inventory
 from kube32.model.objects import Obj, annotation, name_of, namespace_of, uid_of
 from kube32.model.state_records import MAX_GENERATION, StateRecord
 from kube32.model.workloads import NO_UID, Workload, state_generation
-from kube32.operations.objects import short_title, warn
+from kube32.operations.objects import short_title
 
 _ENTRY = re.compile(r"([a-z0-9.-]+)=(\w+)")
 _MAX_ENTRIES = 8
@@ -32,7 +33,7 @@ class Choice:
     node: str
     copies: dict[str, StateRecord | None]
     missed: list[tuple[str, str]]
-    warnings: list[str] = field(default_factory=list)
+    findings: Findings = field(default_factory=Findings)
 
     @property
     def record(self) -> StateRecord | None:
@@ -91,13 +92,14 @@ async def choose(cluster: Cluster, found: Inventory, obj: Obj, source: str, targ
     copies = {node: await read(cluster, obj, node) for node in nodes if node not in down}
     choice = Choice(source, target, source, copies, missed if down else [])
     for node in _compare(choice, missed):
-        choice.warnings.append(
+        choice.findings.warn(
             f"{short_title(obj)} has saved different values on nodes {node} and {choice.node}; "
             f"that of {choice.node}, where it ran later, replaces that of {node}"
         )
-    choice.warnings += [
-        f"{short_title(obj)} may have a newer saved value on node {node}, which is not Ready" for node in down
-    ]
+    for node in down:
+        choice.findings.warn(
+            f"{short_title(obj)} may have a newer saved value on node {node}, which is not Ready"
+        )
     return choice
 
 
@@ -132,9 +134,7 @@ def _compare(choice: Choice, missed: list[tuple[str, str]]) -> list[str]:
 async def hand_over(cluster: Cluster, found: Inventory, obj: Obj, planned: Choice) -> Choice:
     """Call it just before the workload gets its new node. It chooses again, to include saves since the plan."""
     choice = await choose(cluster, found, obj, planned.source, planned.target)
-    for warning in choice.warnings:
-        if warning not in planned.warnings:
-            warn(warning)
+    cluster.findings.extend(choice.findings)
     if choice.record and not found.is_down(choice.source):
         highest = max(record.generation for record in choice.copies.values() if record)
         newest = replace(choice.record, generation=min(highest + 1, MAX_GENERATION))

@@ -19,7 +19,7 @@ async def add(cluster: Cluster, plan: Plan, wanted: Wanted, options: Options) ->
     elif deployed and not options.prune:
         await _keep(cluster, plan, wanted, deployed)
     elif deployed and (readers := _readers(wanted, deployed)):
-        plan.warnings.append(
+        plan.findings.warn(
             f"--prune deletes secret/{name_of(deployed)}, because there is no {project_secrets.FILE}; "
             f"{readers} will restart without its values"
         )
@@ -57,7 +57,7 @@ async def _keep(cluster: Cluster, plan: Plan, wanted: Wanted, secret: Obj) -> No
     if not readers:
         return
     plan.prune_hazard = f"{subject} would be deleted too, because there is no {project_secrets.FILE}"
-    plan.warnings.append(
+    plan.findings.warn(
         f"there is no {project_secrets.FILE}, so {subject} is kept for {readers}; restore the file before you prune"
     )
     plan.kept.add(subject)
@@ -85,7 +85,7 @@ async def _add_from_file(
         project_secrets.attach(wanted, before)
         return
     if needs_force:
-        plan.warnings.append(
+        plan.findings.warn(
             f"--force takes over secret/{name}: {project_secrets.FILE} overwrites its values, "
             "and removing the project deletes all its keys"
         )

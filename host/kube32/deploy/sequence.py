@@ -6,6 +6,7 @@ from functools import partial
 from kube32.client import simulated_parts
 from kube32.client.cluster import Cluster
 from kube32.console.errors import UserError
+from kube32.console.findings import Findings
 from kube32.deploy import (
     entity_checks,
     hidden_files,
@@ -26,13 +27,11 @@ from kube32.deploy.page import planning as page_planning
 from kube32.deploy.plan import Plan, Step
 from kube32.deploy.safe_edit import modules
 from kube32.deploy.values import Transfer
-from kube32.model.devices import home_of
-from kube32.model.devices import is_own_driver
+from kube32.model.devices import home_of, is_own_driver
 from kube32.model.objects import is_true, node_of
 from kube32.model.projects import WORKLOADS
 from kube32.model.rule_sets import rules_of
 from kube32.operations import objects, rollout
-from kube32.operations.objects import warn
 from kube32.operations.push import push
 from kube32.operations.rules import compiling
 from kube32.rules import Compiled
@@ -44,8 +43,8 @@ _LAST_KINDS = (*WORKLOADS, "Service", "Ingress")
 
 async def actions_for(cluster: Cluster, plan: Plan, report: Report) -> Actions:
     """Changes nothing. The actions `report` what can be known only when they run. Raises UserError, ApiError."""
-    found, actions = plan.inventory, Actions(warnings=list(plan.warnings))
-    actions.warnings += await hidden_files.warnings(cluster, plan)
+    found, actions = plan.inventory, Actions(findings=Findings(plan.findings))
+    actions.findings.warn(*await hidden_files.warnings(cluster, plan))
     transfers = await _transfers(cluster, plan, actions)
     first = [change for change in plan.changes if change.kind not in _LAST_KINDS]
     last = [change for change in plan.changes if change.kind in _LAST_KINDS]
@@ -95,7 +94,7 @@ async def actions_for(cluster: Cluster, plan: Plan, report: Report) -> Actions:
         await page.add_actions(actions)
     removal._add_others(actions, cluster, found, old_others)
     removal._add_shared(actions, cluster, found, plan.project, plan.released)
-    actions.warnings = notes.without_shown(plan, actions.warnings)
+    actions.findings = notes.without_shown(plan, actions.findings)
     actions.add(partial(notes.record, cluster, plan))
     return actions
 
@@ -107,13 +106,13 @@ async def _transfers(cluster: Cluster, plan: Plan, actions: Actions) -> dict[str
         if (transfer := await values.transfer_for(cluster, plan.inventory, step)) is None:
             continue
         found[step.name] = transfer
-        actions.warnings += transfer._choice.warnings if transfer._choice else []
+        actions.findings.extend(transfer._choice.findings if transfer._choice else ())
         if transfer.obstacle:
             subject, value = f"device/{step.name}", str(transfer.value)
             loss = saved_state.loss(subject, transfer._choice, value, transfer.obstacle, force=plan.force)
-            actions.warnings.append(loss)
+            actions.findings.warn(loss)
         elif not transfer.is_copied:
-            actions.warnings.append(
+            actions.findings.warn(
                 f"device/{step.name} gets {transfer.value} only once it runs; if this command fails, set it again"
             )
     return found
@@ -155,7 +154,7 @@ def _add_devices(actions: Actions, cluster: Cluster, plan: Plan, transfers: dict
         if step.may_wait and step.name not in needed:
             continue
         if plan.inventory.is_down(step.node):
-            actions.warnings.append(f"device/{step.name} is on node {step.node}, which is not Ready")
+            actions.findings.warn(f"device/{step.name} is on node {step.node}, which is not Ready")
         else:
             actions.add(partial(_wait_for_device, cluster, plan, step, transfers.get(step.name)))
 
@@ -189,14 +188,13 @@ async def _wait_for_device(cluster: Cluster, plan: Plan, step: Step, transfer: T
     device = await cluster.client.get("Device", step.name, cluster.namespace)
     was_running = not step.restarts and is_true(plan.inventory.driver(step.name), "Ready")
     await rollout.wait_for_driver(cluster, device, was_running=was_running)
-    for warning in await entity_checks.warnings(
+    found = await entity_checks.warnings(
         cluster.client,
         device,
         plan.rules.rule_set if plan.rules else None,
         [each.after for each in plan.steps],
-    ):
-        if (line := f"device/{step.name}: {warning}") not in plan.warnings:
-            warn(line)
+    )
+    cluster.findings.extend(found)
     if transfer and not (transfer.is_copied or transfer.obstacle):
         await values.put_back(cluster, transfer.value)
 
@@ -204,7 +202,7 @@ async def _wait_for_device(cluster: Cluster, plan: Plan, step: Step, transfer: T
 def _add_rules(actions: Actions, cluster: Cluster, plan: Plan, rules: Compiled, report: Report) -> None:
     name, node = rules.rule_set.name, node_of(plan.rules_pod)
     if plan.rules_outcome == "unchanged" and plan.inventory.is_down(node):
-        actions.warnings.append(f"rules/{name} is on node {node}, which is not Ready")
+        actions.findings.warn(f"rules/{name} is on node {node}, which is not Ready")
         return
     detail = f"{plan.rules_outcome}: {rule_sets.overview(rules)}"
     actions.add(partial(_run_rules, cluster, plan, name, report), f"rules/{name}", detail, is_quiet=True)
@@ -222,5 +220,5 @@ async def _run_rules(cluster: Cluster, plan: Plan, name: str, report: Report) ->
         await stale_rules.mark(cluster, plan)
         lines = await stale_rules.consequences(cluster, plan, devices, descriptions)
         raise UserError("\nkube32-cli: ".join([str(error), *lines]), error.code) from None
-    notes.warn_of_rules(plan, compiled)
+    cluster.findings.extend(notes.without_shown(plan, compiled.rule_set.warnings))
     await rule_sets.run(cluster, compiled, plan.rules_pod, report)

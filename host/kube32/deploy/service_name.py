@@ -6,8 +6,8 @@ A Service in pod.yaml keeps its name, unless a stored Device already has a Servi
 from contextlib import suppress
 
 from kube32.client.cluster import Cluster
-from kube32.console import findings
 from kube32.console.errors import UserError
+from kube32.console.findings import Finding, device_warning
 from kube32.contract import NAMES
 from kube32.deploy.inventory import _if_allowed
 from kube32.deploy.plan import Plan
@@ -20,7 +20,7 @@ from kube32.project.wanted import Wanted
 from kube32.rules import reader
 
 
-def choose(wanted: Wanted) -> list[str]:
+def choose(wanted: Wanted) -> list[Finding]:
     """Renames a Service that the user has not named. Returns a warning if it still hides a Device."""
     service = _hiding_service(wanted)
     if not (service and wanted.program):
@@ -32,10 +32,11 @@ def choose(wanted: Wanted) -> list[str]:
     return [_conflict(name, "the program")]
 
 
-def _conflict(name: str, owner: str) -> str:
-    return (
-        f"device/{name}: the Service {name} belongs to {owner}, so a request to that Service does not reach the "
-        "Device. Rules, pages and Device() do not need it"
+def _conflict(name: str, owner: str) -> Finding:
+    return device_warning(
+        name,
+        f"the Service {name} belongs to {owner}, so a request to that Service does not reach the "
+        "Device. Rules, pages and Device() do not need it",
     )
 
 
@@ -60,9 +61,9 @@ async def warn_of_conflicts(cluster: Cluster, plan: Plan) -> None:
     for service in _services(planned):
         if (name := name_of(service)) in devices or name in found.devices:
             services[name], owners[name] = service, "this project"
-    plan.warnings += [
+    plan.findings.extend(
         _conflict(name, owners[name]) for name in sorted(services) if not _selects_drivers(services[name])
-    ]
+    )
     for name in sorted(devices):
         if (pod := found.driver(name)) and not _is_of_device(pod):
             raise UserError(
@@ -106,7 +107,7 @@ async def _yield_to_stored_device(cluster: Cluster, plan: Plan, program: Program
     if await _serves_device(cluster, plan, name):
         if await _serves_device(cluster, plan, other):
             raise UserError(f"the Services {name} and {other} belong to Devices; rename the program", 1)
-        plan.warnings.append(f"the program's Service is {other}, because device/{name} has the name {name}")
+        plan.findings.warn(f"the program's Service is {other}, because device/{name} has the name {name}")
     elif not (program.has_default_objects and _was_renamed(plan, name)):
         return
     service["metadata"]["name"] = other
@@ -139,7 +140,7 @@ async def _yield_to_own_device(cluster: Cluster, plan: Plan, wanted: Wanted, ser
     plan.deleted_others.append(earlier)  # the control plane then creates the Device's
     if port := spec_of(earlier)["ports"][0].get("nodePort"):
         spec_of(service)["ports"][0].setdefault("nodePort", port)
-    plan.warnings.append(
+    plan.findings.warn(
         f"the program's Service is now {name_of(service)}, because device/{name} needs the name; "
         "update any Ingress or program that calls it"
     )
@@ -160,7 +161,7 @@ def _hiding_service(wanted: Wanted) -> Obj:
 
 def _device_names(wanted: Wanted) -> set[str]:
     names = {name_of(entry.device) for entry in wanted.entries}
-    with suppress(TextError), findings.on_trial():  # the compiler of the rules reports it
+    with suppress(TextError):  # the compiler of the rules reports it
         if wanted.rules:
             names.update(reader._own_devices(file_at(wanted.rules).fields))
     return names

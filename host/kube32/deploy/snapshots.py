@@ -16,7 +16,6 @@ from kube32.deploy.inventory import Inventory
 from kube32.model.checkpoints import is_kept, is_periodic, phase_of
 from kube32.model.objects import Obj, is_deleting, name_of, namespace_of, spec_of, uid_of
 from kube32.model.projects import WORKLOADS
-from kube32.operations import objects as operations_objects
 
 _PREFIX_CHARS = 58
 # What follows a workload's name: a template's hash or a Job's index, and a random suffix. Both have no vowels.
@@ -68,7 +67,7 @@ async def _delete_all(
                 continue
             cause = "a user saved it" if _is_users(checkpoint) else await _delete(cluster, checkpoint)
             if cause and is_last:
-                _name_remaining(checkpoint, cause)
+                _name_remaining(cluster, checkpoint, cause)
 
 
 async def _delete(cluster: Cluster, checkpoint: Obj) -> str:
@@ -82,10 +81,10 @@ async def _delete(cluster: Cluster, checkpoint: Obj) -> str:
     return ""
 
 
-def _name_remaining(checkpoint: Obj, cause: str) -> None:
+def _name_remaining(cluster: Cluster, checkpoint: Obj, cause: str) -> None:
     name, namespace = name_of(checkpoint), namespace_of(checkpoint)
     option = "" if namespace == "default" else f" -n {namespace}"
-    operations_objects.warn(
+    cluster.findings.warn(
         f"checkpoint/{name} stays, because {cause}. It has the memory of pod {spec_of(checkpoint)['podName']}, "
         f"with any secrets; to delete it: kubectl{option} delete checkpoint {name}"
     )

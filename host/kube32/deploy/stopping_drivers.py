@@ -23,7 +23,7 @@ async def prepare(cluster: Cluster, device: Obj) -> None:
     if spec_of(device).get("image") and is_before(cluster.version, _FIRST_RELEASE_THAT_SENDS_OFF):
         outcome = await turn_off(RemoteDevice(cluster.client, device))
         for problem in outcome.problems:
-            objects.warn(f"device/{name_of(device)}: {problem}")
+            cluster.findings.warn(f"device/{name_of(device)}: {problem}")
 
 
 def unreachable(device: Obj, node: str) -> str:
@@ -38,7 +38,7 @@ async def wait(cluster: Cluster, device: Obj, pod: Obj) -> None:
     try:
         while not (await asyncio.wait([gone], timeout=_NODE_POLL_S))[0]:
             if await _is_down(cluster, node_of(pod)):
-                objects.warn(unreachable(device, node_of(pod)))
+                cluster.findings.warn(unreachable(device, node_of(pod)))
                 return
         gone.result()
     finally:
@@ -46,7 +46,7 @@ async def wait(cluster: Cluster, device: Obj, pod: Obj) -> None:
     if is_own_driver(pod):
         events = await inventory._if_allowed(cluster, "Event", cluster.namespace, field=_about(pod)) or []
         for event in events:
-            objects.warn(f"device/{name_of(device)}: {event['message']}")
+            cluster.findings.warn(f"device/{name_of(device)}: {event['message']}")
 
 
 def _about(pod: Obj) -> str:

@@ -8,7 +8,7 @@ from dataclasses import dataclass, replace
 
 from kube32.client.cluster import Cluster
 from kube32.console.errors import UserError
-from kube32.console.findings import Note
+from kube32.console.findings import Severity
 from kube32.contract import NAMES
 from kube32.deploy import deploying, entity_checks, homing, inventory, lock, planning
 from kube32.deploy.actions import Report
@@ -61,13 +61,10 @@ def reporter(*, quiet: bool) -> Report:
 
 async def plan(cluster: Cluster, wanted: Wanted, options: Options) -> Plan:
     """Changes neither the cluster nor `wanted`. Raises UserError if the project cannot be deployed."""
-    # The planner finds out which Notes are new.
-    deferred = [note for note in wanted.notes if isinstance(note, Note)]
-    for note in wanted.notes:
-        if note not in deferred:
-            objects.warn(note)
+    # The planner finds out which notes are new.
+    cluster.findings.extend(each for each in wanted.findings if each.severity is not Severity.NOTE)
     planned = await planning._make(home(cluster, wanted), copy.deepcopy(wanted), options)
-    planned.warnings += deferred
+    planned.findings.extend(each for each in wanted.findings if each.severity is Severity.NOTE)
     return planned
 
 
@@ -106,7 +103,7 @@ async def run(
         main = planned.main
         node = homing.node_after(planned, main) if main and main.node and not main.restarts else ""
         if planned.inventory.is_down(node):
-            objects.warn(f"{objects.short_title(sent.obj)} is on node {node}, which is not Ready")
+            cluster.findings.warn(f"{objects.short_title(sent.obj)} is on node {node}, which is not Ready")
         else:
             await settle(cluster, planned.program, sent.obj, quiet, translate)
         return [sent.obj]
@@ -141,7 +138,7 @@ async def settle(
     cluster = replace(cluster, namespace=namespace_of(done) or cluster.namespace)
     if done["kind"] == "Deployment" and done["spec"].get("replicas") == 0:
         start = f"kubectl scale{cluster.namespace_option} deployment/{name_of(done)} --replicas=1"
-        objects.warn(f"it is scaled to zero, so nothing runs. To start it: {start}")
+        cluster.findings.warn(f"it is scaled to zero, so nothing runs. To start it: {start}")
     if done["kind"] == "Deployment":
         advice = project_program.memory_advice(plan, done)
         try:
@@ -150,8 +147,7 @@ async def settle(
             raise UserError(f"{error}{await _earlier_version(cluster, done)}", error.code) from None
     elif done["kind"] == "Device":
         await rollout.wait_for_driver(cluster, done, translate)
-        for warning in await entity_checks.warnings(cluster.client, done):
-            objects.warn(f"{objects.title(done)}: {warning}")
+        cluster.findings.extend(await entity_checks.warnings(cluster.client, done))
     if not quiet:
         print(f"next: {await _next(cluster, plan, done)}", flush=True)
 

@@ -7,6 +7,7 @@ from http import HTTPStatus
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
 from kube32.console.errors import UserError
+from kube32.console.findings import FIRST_ERROR
 from kube32.contract import NAMES
 from kube32.deploy import deletions, earlier, placement, service_name
 from kube32.deploy.change import Change
@@ -40,8 +41,8 @@ async def complete(cluster: Cluster, plan: Plan, wanted: Wanted) -> None:
 
                 volumes.keep_versions_apart(program.main, program.script.program, before)
         await service_name.add(cluster, plan, wanted)
-        project_program.settle_memory(program, program.main)
-        plan.warnings += program.script.warnings(program) if program.script else []
+        cluster.findings.extend(project_program.settle_memory(program, program.main))
+        plan.findings.extend(program.script.warnings(program, FIRST_ERROR) if program.script else ())
 
 
 def with_module(deployment: Obj, program: Program) -> Obj:
@@ -117,12 +118,12 @@ def _check_main(plan: Plan, program: Program, main: Change, options: Options) ->
         raise UserError(f"cannot remove {name}, because another client manages it. To remove it: {remedy}", 1)
     earlier_node = node_of((manifests.pod_of(main.before) if main.before else None) or {})
     if program.sockets and program.sockets.listen and earlier_node and not node_of(pod):
-        plan.warnings.append(
+        plan.findings.warn(
             f"the program is no longer tied to a node, so its host ports may leave node {earlier_node}. "
             f'To keep them there, add "programNode: {earlier_node}" to devices.yaml'
         )
     if not program.script and "k32_event" in program.info.exports and not manifests.topics_of(main.after):
-        plan.warnings.append(
+        plan.findings.warn(
             f"{program.file} exports k32_event, but the pod gets no events: subscribe to topics "
             f"with --topics A,B, or in the pod's annotation {NAMES.ann_topics}"
         )
@@ -216,7 +217,7 @@ def check_owners(plan: Plan, wanted: Wanted) -> None:
     for twin in sorted(earlier_names - {plan.project}):
         for obj in plan.inventory.objects_of(twin):
             if obj["kind"] in WORKLOADS:
-                plan.warnings.append(
+                plan.findings.warn(
                     f"{objects.short_title(obj)} of project {twin} keeps running; "
                     f"if that is this project's old name, delete it and its saved state with "
                     f"kube32-cli remove project/{twin}"
@@ -232,7 +233,7 @@ def _warn_of_takeovers(plan: Plan) -> None:
         for owner in filter(plan.inventory.objects_of, other_owners(obj, plan.project)):
             taken.setdefault(owner, []).append(deletions.title(obj))
     for owner, titles in taken.items():
-        plan.warnings.append(
+        plan.findings.warn(
             f"--force takes {', '.join(titles)} from project {owner}; "
             f"if {owner} still needs its share, deploy it again with the same entries"
         )

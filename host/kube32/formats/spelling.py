@@ -1,11 +1,14 @@
 """Quotes a user's word in a message, and suggests the known word that was probably meant."""
 
+import bisect
 import difflib
 import reprlib
 from collections.abc import Collection
 
 _SHORT = reprlib.Repr()
 _SHORT.maxstring = 70
+_MOST_COMPARED = 100
+_NEIGHBORS = 10
 
 
 def quoted(word: str) -> str:
@@ -17,10 +20,19 @@ def nearest(word: str, known: Collection[str]) -> str | None:
     """The known word that the user has probably meant."""
     by_lower = {each.lower(): each for each in known}
     typed = word.lower()[:100]
-    found = difflib.get_close_matches(typed, by_lower, 1) or [
+    found = difflib.get_close_matches(typed, _candidates(typed, by_lower), 1) or [
         each for each in by_lower if len(typed) > 2 and (each.startswith(typed) or each.endswith(f"/{typed}"))
     ]
     return by_lower[found[0]] if found else None
+
+
+def _candidates(typed: str, known: Collection[str]) -> Collection[str]:
+    """Comparing words is slow, so of a long list these are the word's neighbors in alphabetical order."""
+    if len(known) <= _MOST_COMPARED:
+        return known
+    ordered = sorted(known)
+    at = bisect.bisect(ordered, typed)
+    return ordered[max(0, at - _NEIGHBORS) : at + _NEIGHBORS]
 
 
 def suggestion(word: str, known: Collection[str], plural: str) -> str:

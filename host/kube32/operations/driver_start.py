@@ -9,8 +9,8 @@ from http import HTTPStatus
 
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.devices import RemoteDevice
+from kube32.console.findings import Findings
 from kube32.model.objects import Obj, name_of, spec_of, status_of, uid_of
-from kube32.operations.objects import warn
 
 _STABLE_S = 1.0
 _DECLARATION_S = 5.0  # a driver need not declare anything, and the user may lack the permission to ask
@@ -23,7 +23,8 @@ def _restart_count(pod: Obj) -> int:
 class DriverStart:
     """A driver has started if it still responds a moment after it has declared a reading or an action."""
 
-    def __init__(self, client: ApiClient, device: Obj, *, was_running: bool) -> None:
+    def __init__(self, client: ApiClient, device: Obj, findings: Findings, *, was_running: bool) -> None:
+        self._findings = findings
         self._device = device
         self._remote = RemoteDevice(client, device)
         self._was_running = was_running
@@ -49,7 +50,9 @@ class DriverStart:
             return False
         is_overdue = now - (self._declared_at or self._ready_at) >= _DECLARATION_S
         if is_overdue and has_declared is None:
-            warn(f"device/{name_of(self._device)}: its driver is not responding; see kube32-cli devices")
+            self._findings.warn(
+                f"device/{name_of(self._device)}: its driver is not responding; see kube32-cli devices"
+            )
         return is_overdue
 
     async def _has_declared(self) -> bool | None:

@@ -1,13 +1,12 @@
 """Names, prints and applies single objects as kubectl does."""
 
 import asyncio
-import sys
 import time
 
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
-from kube32.console import findings
 from kube32.console.errors import UserError
+from kube32.console.findings import device_warning
 from kube32.console.output import print_json
 from kube32.contract import Resource, resource_of
 from kube32.formats import yaml_io
@@ -17,13 +16,6 @@ MANAGER = "kube32-cli"
 RECREATE = {"type": "Recreate"}
 POLL_S = 0.05
 _STOP_S = 120
-
-
-def warn(message: str) -> None:
-    """Prints a warning or a Note, unless `check` collects it."""
-    if not findings.takes_warning(message):
-        severity = "note" if isinstance(message, findings.Note) else "warning"
-        print(f"kube32-cli: {severity}: {message}", file=sys.stderr, flush=True)
 
 
 def print_objects(objects: list[Obj], as_json: bool) -> None:
@@ -98,7 +90,7 @@ async def apply(cluster: Cluster, obj: Obj, before: Obj) -> Obj:
 
     def pass_on(message: str) -> None:
         if resource.kind == "Device":
-            warn(f"device/{name}: {message}")
+            cluster.findings.add(device_warning(name, message))
 
     return await cluster.client.apply(resource, obj, namespace, manager=MANAGER, warn=pass_on)
 

@@ -96,7 +96,7 @@ async def wait_for_driver(
 
     `was_running` says that its pod was Ready before the command, and has not been replaced.
     """
-    start = DriverStart(cluster.client, device, was_running=was_running)
+    start = DriverStart(cluster.client, device, cluster.findings, was_running=was_running)
     name, generation = device["metadata"]["name"], str(device["metadata"]["generation"])
 
     async def look() -> list[tuple[str, str]] | None:

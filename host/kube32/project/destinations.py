@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator
 
-from kube32.console.findings import Note
+from kube32.console.findings import Finding
 from kube32.contract import ABI
 from kube32.project import drivers
 from kube32.project.modules import needs_of
@@ -21,18 +21,14 @@ def _compiled_code_may_call(wanted: Wanted) -> bool:
     return any(drivers.has_own_driver(entry.device) and not entry.program for entry in wanted.entries)
 
 
-def unresolved(wanted: Wanted) -> list[str]:
-    """A Note for each call with a computed host, Device or file. Such a call may well work."""
-    return list(map(Note, dict.fromkeys(_unresolved(wanted))))
-
-
-def _unresolved(wanted: Wanted) -> Iterator[str]:
+def unresolved(wanted: Wanted) -> Iterator[Finding]:
+    """A note for each call with a computed host, Device or file. Such a call may well work."""
     for _, code in wanted.python_programs:
         for request in code.needs.requests:
             if not (request.url or request.is_from_environment):
-                yield f"{request.place}: cannot resolve the host of {request.text}, so it is not checked"
+                yield request.place.note(f"cannot resolve the host of {request.text}, so it is not checked")
         for place, text in code.needs.unknown_devices:
-            yield f"{place}: cannot resolve the Device of {text}, so it is not checked"
+            yield place.note(f"cannot resolve the Device of {text}, so it is not checked")
         for call in code.needs.opens:
             if not (call.is_known or code.settings.storage):  # which allows any name
-                yield f"{call.place}: cannot resolve the file of {call.text}, so it is not checked"
+                yield call.place.note(f"cannot resolve the file of {call.text}, so it is not checked")

@@ -11,15 +11,15 @@ from typing import TYPE_CHECKING, Any
 
 import yaml
 
-from kube32.console import findings
 from kube32.console.errors import UserError
+from kube32.console.findings import FIRST_ERROR, Errors, Finding, Place
 from kube32.contract import NAMES, resource_of
 from kube32.contract.data import load
 from kube32.formats import yaml_io
 from kube32.formats.text_files import TextError
 from kube32.formats.user_files import TEXT_BYTES, file_at
 from kube32.formats.yaml_io import fields
-from kube32.formats.yaml_io.nodes import error_at
+from kube32.formats.yaml_io.nodes import error_at, line_of
 from kube32.model.names import is_dns_label
 from kube32.model.objects import Obj, name_of, spec_of
 from kube32.project import device_settings, manifest_file, unused_settings
@@ -36,59 +36,59 @@ _TEXT_KEYS = re.compile(r"line\d|unit")
 
 @dataclass(frozen=True, slots=True)
 class Entry:
-    """A Device's manifest. `place` is its file and, in the short form, its line. `notes` are warnings."""
+    """A Device's manifest. `place` is its file and, in the short form, its line."""
 
     device: Obj
-    place: str
-    notes: list[str] = field(default_factory=list, compare=False)
+    place: Place
+    warnings: tuple[Finding, ...] = field(default=(), compare=False)
+    """About its driver."""
     program: "Program | None" = field(default=None, compare=False, repr=False)
     """Its driver, if that is a Python file."""
     has_default_memory: bool = field(default=False, compare=False)
     """Whether the file sets no memory limit for that driver."""
 
 
-def read(file: Path, *, is_project: bool = True) -> list[Entry]:
-    """Raises UserError with the file and line of the first problem. The API server validates the rest of the specs.
+def read(file: Path, *, is_project: bool = True, errors: Errors = FIRST_ERROR) -> list[Entry]:
+    """Returns the valid Devices. Raises UserError. The API server validates the rest of the specs.
 
     Unless `is_project`, manifests may have namespaces, and other kinds are skipped.
     """
     documents = file_at(file).read_documents(TEXT_BYTES if is_project else yaml_io.FILE_BYTES)
     if not documents:
         raise TextError('the file is empty; it needs a mapping named "devices"', 1, file)
-    if {"kind", "apiVersion"} & fields.mapping(documents[0], file.name).keys():
+    if {"kind", "apiVersion"} & fields.mapping(documents[0], file.name, errors=errors).keys():
         found = _manifests(file) if is_project else _any_devices(file)
-        _check_manifests(found, documents)
-        return _with_programs(found, file.parent)
+        _check_manifests(found, documents, errors)
+        return _with_programs(found, file.parent, errors)
     fields.only(documents)
-    return _with_programs(_short_form(documents[0], file), file.parent)
+    return _with_programs(_short_form(documents[0], file, errors), file.parent, errors)
 
 
-def _with_programs(entries: list[Entry], folder: Path) -> list[Entry]:
+def _with_programs(entries: list[Entry], folder: Path, errors: Errors) -> list[Entry]:
     """Compiles the drivers that are Python files."""
     found = []
     for entry in entries:
         is_python = str(spec_of(entry.device).get("driver")).endswith(".py")
-        with findings.within(entry.place), findings.tolerated():
-            found.append(_with_program(entry, folder) if is_python else entry)
+        with errors.at(entry.place).tolerated():
+            found.append(_with_program(entry, folder, errors) if is_python else entry)
     return found
 
 
-def _with_program(entry: Entry, folder: Path) -> Entry:
+def _with_program(entry: Entry, folder: Path, errors: Errors) -> Entry:
     from kube32.project.python import devices  # slow to import
 
     file = folder / entry.device["spec"]["driver"]
-    is_default, errors = "memory" not in entry.device["spec"], findings.error_count()
-    program = devices.resolve(entry.device, folder)
-    entry.notes.extend(program.warnings)
-    if findings.error_count() == errors:
-        entry.notes.extend(unused_settings.in_python(entry.device, file))
-    return replace(entry, program=program, has_default_memory=is_default)
+    is_default, earlier_errors = "memory" not in entry.device["spec"], errors.error_count
+    program, warnings = devices.resolve(entry.device, folder, errors)
+    if errors.error_count == earlier_errors:
+        warnings += unused_settings.in_python(entry.device, file)
+    return replace(entry, warnings=tuple(warnings), program=program, has_default_memory=is_default)
 
 
-def project_name(folder: Path) -> str:
+def project_name(folder: Path, errors: Errors = FIRST_ERROR) -> str:
     """The `name` in devices.yaml, or its first manifest's project label, or else the folder's. Raises UserError."""
     files = files_of(folder)
-    with findings.tolerated():
+    with errors.tolerated():
         for root in files[DEVICES].read_documents(TEXT_BYTES)[:1] if files.uses(DEVICES) else ():
             label = fields.child(root, "metadata", "labels", NAMES.label_project)
             if given := fields.child(root, "name") or label:
@@ -114,35 +114,35 @@ def _as_label(written: str) -> str:
     return name
 
 
-def _short_form(root: yaml.Node, file: Path) -> list[Entry]:
-    given = fields.mapping(root, file.name, load("project.yaml")["fields"])
-    with findings.tolerated():
+def _short_form(root: yaml.Node, file: Path, errors: Errors) -> list[Entry]:
+    given = fields.mapping(root, file.name, load("project.yaml")["fields"], errors=errors)
+    with errors.tolerated():
         _check_program(given, files_of(file.parent))
     if "devices" not in given:
         return []
     home = {"nodeName": fields.text(given["node"], "node")} if "node" in given else {}
-    devices = fields.mapping(given["devices"], "devices")
+    devices = fields.mapping(given["devices"], "devices", errors=errors)
     if len(devices) > _MOST_DEVICES:
         raise error_at(
             given["devices"], f"the file has {len(devices)} Devices, and the limit is {_MOST_DEVICES}"
         )
     entries = []
     for name, node in devices.items():
-        with findings.tolerated():
-            entries.append(Entry(_device(name, node, home), f"{file}:{node.start_mark.line + 1}"))
+        with errors.tolerated():
+            entries.append(Entry(_device(name, node, home, errors), Place(file, line_of(node))))
     return entries
 
 
-def _device(name: str, node: yaml.Node, home: Obj) -> Obj:
+def _device(name: str, node: yaml.Node, home: Obj, errors: Errors) -> Obj:
     if not is_dns_label(name):
         raise error_at(node, f'{reprlib.repr(name)} is not a name: use lowercase letters, digits and "-"')
-    known = fields.mapping(node, f"the Device {name}")
+    known = fields.mapping(node, f"the Device {name}", errors=errors)
     faulty = {}
     for key, value in known.items():
         try:
             _check_field(name, key, value)
         except TextError as error:
-            findings.report(error)
+            errors.report(error)
             faulty[key] = error
     if "driver" not in known and not faulty:
         raise error_at(node, f"the Device {name} needs a driver, such as {{driver: switch}}")
@@ -150,7 +150,7 @@ def _device(name: str, node: yaml.Node, home: Obj) -> Obj:
     spec = ({} if "nodeSelector" in known else home) | fields.value(node, _as_typed)
     spec = {key: value for key, value in spec.items() if key not in faulty}
     device = {"apiVersion": kind.api_version, "kind": kind.kind, "metadata": {"name": name}, "spec": spec}
-    _check_settings(device, node)
+    _check_settings(device, node, errors)
     if faulty and device_settings._driver_problems(spec):  # probably because of the dropped field
         raise faulty.popitem()[1]
     return device
@@ -163,13 +163,12 @@ def _check_field(device: str, key: str, value: yaml.Node) -> None:
         raise error_at(value, f"{unknown('field', key, spec_fields, device)}{example}")
     if key in ("driver", "nodeName") and not isinstance(yaml_io.value_of(value), str):
         raise error_at(value, f"{key} must be text; put it in quotes")
-    with findings.on_trial():
-        if key in ("pins", "config", "i2c", "calibration"):
-            fields.mapping(value, key)
-        for reading, correction in value.value if key == "calibration" else ():
-            fields.mapping(
-                correction, f"the calibration of {reading.value}", types["DeviceCalibration"]["fields"]
-            )
+    if key in ("pins", "config", "i2c", "calibration"):
+        fields.mapping(value, key)
+    for reading, correction in value.value if key == "calibration" else ():
+        fields.mapping(
+            correction, f"the calibration of {reading.value}", types["DeviceCalibration"]["fields"]
+        )
 
 
 def _check_program(given: dict[str, yaml.Node], project: ProjectFiles) -> None:
@@ -189,12 +188,13 @@ def _as_typed(key: str, node: yaml.ScalarNode) -> Any:
     return unicodedata.normalize("NFC", node.value) if _TEXT_KEYS.fullmatch(key) else fields.scalar(key, node)
 
 
-def _check_settings(device: Obj, spec: yaml.Node) -> None:
+def _check_settings(device: Obj, spec: yaml.Node, errors: Errors) -> None:
+    config = fields.members(fields.child(spec, "config"))
     for key, problem in device_settings._problems_of(spec_of(device)):
-        findings.report(error_at(fields.child(spec, "config", key) or spec, f"{name_of(device)}: {problem}"))
+        errors.report(error_at(config.get(key) or spec, f"{name_of(device)}: {problem}"))
 
 
-def _check_manifests(entries: list[Entry], documents: list[yaml.Node]) -> None:
+def _check_manifests(entries: list[Entry], documents: list[yaml.Node], errors: Errors) -> None:
     specs = {}
     for document in documents:
         items = fields.child(document, "items")
@@ -203,11 +203,11 @@ def _check_manifests(entries: list[Entry], documents: list[yaml.Node]) -> None:
             if kind and name and kind.value == "Device":
                 specs[str(name.value)] = fields.child(node, "spec")
     for entry in entries:
-        _check_settings(entry.device, specs.get(name_of(entry.device)) or documents[0])
+        _check_settings(entry.device, specs.get(name_of(entry.device)) or documents[0], errors)
 
 
 def _any_devices(file: Path) -> list[Entry]:
-    return [Entry(obj, str(file)) for obj in manifest_file.read(file) if obj["kind"] == "Device"]
+    return [Entry(obj, Place(file)) for obj in manifest_file.read(file) if obj["kind"] == "Device"]
 
 
 def _manifests(file: Path) -> list[Entry]:
@@ -224,5 +224,5 @@ def _manifests(file: Path) -> list[Entry]:
             )
         if name in entries:
             raise UserError(f"two Devices are named {name}", file=file)
-        entries[name] = Entry(obj, str(file))
+        entries[name] = Entry(obj, Place(file))
     return list(entries.values())

@@ -3,7 +3,7 @@
 from dataclasses import dataclass
 from pathlib import Path
 
-from kube32.console import findings
+from kube32.console.findings import FIRST_ERROR, Errors
 from kube32.formats.user_files import read_once
 from kube32.model.objects import Obj
 from kube32.project import device_file
@@ -28,15 +28,15 @@ class DeviceProject:
 
 
 @read_once()
-def read(folder: Path, node: str = "") -> DeviceProject:
+def read(folder: Path, node: str = "", errors: Errors = FIRST_ERROR) -> DeviceProject:
     """With `node`, all Devices are on that node. Raises UserError."""
     files = Project(folder)
     entries: list[device_file.Entry] = []
     if files.uses(DEVICES):
-        with findings.within(folder / DEVICES), findings.tolerated():
-            entries = device_file.read(folder / DEVICES)
+        with errors.tolerated():
+            entries = device_file.read(folder / DEVICES, errors=errors)
     rules = folder / RULES if files.uses(RULES) else None
-    project = DeviceProject(entries, rules, device_file.project_name(folder), node)
+    project = DeviceProject(entries, rules, device_file.project_name(folder, errors), node)
     for device in project.devices:
         label(device, project.name)
         if node:

@@ -1,6 +1,7 @@
 """Deploys a module as the driver of a Device (docs/guide/devices.md)."""
 
 from kube32.console.errors import UserError
+from kube32.console.findings import Finding
 from kube32.contract import NAMES
 from kube32.formats.duration import parse_ms
 from kube32.formats.quantity import parse as parse_quantity
@@ -38,10 +39,10 @@ def run_module(device: Obj, name: str, digest: str, flags: PodFlags) -> None:
             raise UserError(f'--tick "{flags.tick}": give a duration such as 500ms') from None
 
 
-def settle_memory(device: Obj, name: str, minimum: MinimumMemory) -> None:
+def settle_memory(device: Obj, name: str, minimum: MinimumMemory) -> list[Finding]:
     """Checks spec.memory. If there is none, sets what the module needs, since the default suits only tiny ones."""
     limit = device["spec"].setdefault("memory", memory.quantity(minimum.recommended))
     try:
-        memory.check_limit(name, int(parse_quantity(str(limit))), minimum)
+        return memory.check_limit(name, int(parse_quantity(str(limit))), minimum)
     except ValueError:
         raise UserError(f'the memory limit "{limit}" is not a quantity such as 32Ki') from None

@@ -13,29 +13,32 @@ from typing import Any
 
 import yaml
 
+from kube32.console.errors import UserError
+from kube32.console.findings import Place
 from kube32.contract.data import load
 from kube32.formats import user_files
 from kube32.formats.text_files import TextError
 from kube32.formats.user_files import UserFile
 from kube32.formats.yaml_io import fields
-from kube32.formats.yaml_io.nodes import error_at
+from kube32.formats.yaml_io.nodes import error_at, line_of
 from kube32.model.names import is_dns_subdomain
 from kube32.sdk.languages import LANGUAGES
 
 MANIFEST = "pod.yaml"
 DEVICES, RULES, SECRETS = "devices.yaml", "rules.yaml", "secrets.yaml"
 PYTHON_MAIN, PYTHON_BOOT = "main.py", "boot.py"
+_PYTHON_DRIVER = re.compile(r"""\bdriver["']?:\s*+["']?([^\n"',{}:]*\.py)\b""")
 
 
 @dataclass(frozen=True, slots=True)
 class Setting:
-    """A top-level field of devices.yaml. `place` is its file and line.
+    """A top-level field of devices.yaml.
 
     `value` is that of a text, a boolean or an enumeration. It is None for other types, and after a `problem`.
     """
 
     node: yaml.Node
-    place: str
+    place: Place
     value: Any = None
     problem: str = ""
 
@@ -67,21 +70,23 @@ class ProjectFiles:
         """Whether the folder has this file."""
         return (self.folder / name).exists()
 
-    def unusable(self) -> Iterator[str]:
-        """A message for each of the project's files that is misnamed or a broken link, so that none is ignored."""
+    def unusable(self) -> Iterator[UserError]:
+        """An error for each of the project's files that is misnamed or a broken link, so that none is ignored."""
         for name in (DEVICES, RULES, MANIFEST, SECRETS):
             file = self.folder / name
             if file.is_symlink() and not file.exists():
-                yield f"{file}: it is a link to {file.readlink()}, which does not exist"
+                yield Place(file).error(f"it is a link to {file.readlink()}, which does not exist")
             if (misnamed := file.with_suffix(".yml")).exists():
-                yield f"{misnamed}: rename it to {name}, or move it out of the folder if it is another tool's"
+                yield Place(misnamed).error(
+                    f"rename it to {name}, or move it out of the folder if it is another tool's"
+                )
 
     @cached_property
     def settings(self) -> dict[str, Setting]:
         """Those of contract/project.yaml that devices.yaml has."""
         given = self[DEVICES].fields if self.uses(DEVICES) else {}
         return {
-            name: _setting(name, node, f"{self.folder / DEVICES}:{node.start_mark.line + 1}")
+            name: _setting(name, node, Place(self.folder / DEVICES, line_of(node)))
             for name, node in given.items()
             if name in _schemas()
         }
@@ -91,9 +96,9 @@ class ProjectFiles:
         value = self.settings[name].value if name in self.settings else None
         return default if value is None else value
 
-    def problems(self) -> Iterator[str]:
-        """The place and the message of each setting whose value has the wrong type."""
-        return (f"{each.place}: {each.problem}" for each in self.settings.values() if each.problem)
+    def problems(self) -> Iterator[UserError]:
+        """An error for each setting whose value has the wrong type."""
+        return (each.place.error(each.problem) for each in self.settings.values() if each.problem)
 
     @property
     def has_unread_settings(self) -> bool:
@@ -126,7 +131,7 @@ class ProjectFiles:
         """The Python files that devices.yaml names as drivers."""
         file = self[DEVICES]
         if file.documents is None:
-            return re.findall(r"""\bdriver["']?:\s*["']?([^\n"',{}]*\.py)\b""", file.yaml_text)
+            return _PYTHON_DRIVER.findall(file.yaml_text)
         drivers = [fields.child(node, "driver") for node in file.nodes()]
         names = [str(node.value) for node in drivers if isinstance(node, yaml.ScalarNode)]
         return [name for name in reversed(names) if name.endswith(".py")]
@@ -154,7 +159,7 @@ def _schemas() -> dict[str, Any]:
     return schemas
 
 
-def _setting(name: str, node: yaml.Node, place: str) -> Setting:
+def _setting(name: str, node: yaml.Node, place: Place) -> Setting:
     try:
         return Setting(node, place, _simple_value(name, node))
     except TextError as error:

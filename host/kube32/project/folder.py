@@ -3,8 +3,8 @@
 from dataclasses import replace
 from pathlib import Path
 
-from kube32.console import findings
 from kube32.console.errors import UserError
+from kube32.console.findings import Findings, Place
 from kube32.formats.user_files import read_once
 from kube32.model.objects import name_of
 from kube32.project import (
@@ -25,11 +25,20 @@ from kube32.project.files import DEVICES, MANIFEST, RULES, ProjectFiles, files_o
 from kube32.project.manifests import PodFlags
 from kube32.project.page import content, settings
 from kube32.project.page import layout as layout_module
+from kube32.project.source import Project
 from kube32.project.wanted import Wanted
+from kube32.rules import read_file
+
+
+def read(source: Path, name: str, flags: PodFlags, *, secrets: dict[str, str] | None = None) -> Wanted:
+    """As `collect`, and raises the first error."""
+    wanted = collect(source, name, flags, secrets=secrets)
+    wanted.findings.raise_first_error()
+    return wanted
 
 
 @read_once()
-def read(
+def collect(
     source: Path,
     name: str,
     flags: PodFlags,
@@ -37,33 +46,37 @@ def read(
     is_dry_run: bool = False,
     secrets: dict[str, str] | None = None,
 ) -> Wanted:
-    """`name` is "" or the user's name for the program. Raises UserError.
+    """Continues after each mistake in a folder. `name` is "" or the user's name for the program.
 
-    With `secrets`, secrets.yaml is not opened.
+    With `secrets`, secrets.yaml is not opened. Raises UserError for a faulty module by itself.
     """
     if not source.is_dir():
         alone = Wanted("", node=flags.node, program=project_program.read_compiled(source, name, flags))
-        alone.notes += socket_findings.about(alone, socket_settings.SocketSettings())
+        socket_findings.check(alone, socket_settings.SocketSettings())
         return alone
-    files = files_of(source)
-    for problem in files.unusable():
-        findings.report(UserError(problem))
+    files, findings = files_of(source), Findings()
+    for error in files.unusable():
+        findings.report(error)
     used = {MANIFEST, project_secrets.FILE}
     devices = device_project.DeviceProject([], None)
     if files.has_devices:
-        devices = device_project.read(source, flags.node)
+        devices = device_project.read(source, flags.node, findings)
         used.update(filter(files.uses, (DEVICES, RULES)))
-    own_name = device_file.project_name(source) if files.has_devices else ""
-    wanted = Wanted(own_name, devices.entries, devices.rules, flags.node)
+    own_name = device_file.project_name(source, findings) if files.has_devices else ""
+    wanted = Wanted(own_name, devices.entries, node=flags.node, findings=findings)
+    if devices.rules:
+        with findings.tolerated():
+            wanted.rules_text = read_file(devices.rules)
+            wanted.rules = devices.rules
     wanted.home = "" if files.lists_devices else files.value("node")
     if not files.has_only_devices:
         node = flags.node or files.value("programNode")
         with findings.tolerated():
             _add_program(wanted, files, name, replace(flags, node=node or wanted.home))
     elif name or flags != PodFlags(node=flags.node):
-        raise UserError("only --node applies to a project with only Devices and rules")
+        findings.report(UserError("only --node applies to a project with only Devices and rules"))
     output_settings.check(wanted, source, is_dry_run=is_dry_run)
-    wanted.notes += dict.fromkeys(note for entry in wanted.entries for note in entry.notes)
+    findings.extend(each for entry in wanted.entries for each in entry.warnings)
     with findings.tolerated():
         project_settings.apply(wanted, source)
     used.update(name for _, program in wanted.python_programs for name in program.settings.files)
@@ -71,7 +84,7 @@ def read(
         if DEVICES in used:
             _add_page(wanted, files)
     if secrets is None:
-        with findings.within(source / project_secrets.FILE), findings.tolerated():
+        with findings.tolerated():
             _add_secrets(wanted, source / project_secrets.FILE)
     else:
         wanted.secrets, wanted.secrets_file = secrets or None, "the secrets of test.yaml"
@@ -80,44 +93,45 @@ def read(
             settings.check_password(wanted.secrets or {}, source / project_secrets.FILE)
     sources = [file for _, program in wanted.python_programs for file in program.files]
     if wanted.program and wanted.program.script:
-        wanted.notes += wanted.program.script.program.warnings
-    if not findings.error_count():  # a faulty part may use any file
-        wanted.notes += socket_findings.about(wanted, socket_settings.read(source))
-        wanted.notes += left_out.notes(files, {source / file for file in used}.union(sources))
+        findings.extend(wanted.program.script.program.warnings)
+    if not findings.error_count:  # a faulty part may use any file
+        socket_findings.check(wanted, socket_settings.read(source, findings))
+        findings.extend(left_out.warnings(files, {source / file for file in used}.union(sources)))
     return wanted
 
 
 def _add_program(wanted: Wanted, files: ProjectFiles, name: str, flags: PodFlags) -> None:
+    findings = wanted.findings
     if files.program:
         from kube32.project.python import pods  # slow to import
 
         devices = tuple(entry.device["metadata"]["name"] for entry in wanted.entries)
-        program = pods._read(files.folder, name, flags, device_names=devices)
+        program = pods._read(files.folder, name, flags, devices, findings)
     else:
-        program = project_program.read_compiled(files.folder, name, flags)
+        program = project_program.read_compiled(files.folder, name, flags, findings)
+        if program.from_file and files.uses(MANIFEST):
+            findings.warn(f"{files.folder / MANIFEST} defines no objects, so only the module is deployed")
+        findings.extend(project_program.outdated(Project(files.folder)))
     wanted.program = program
     if program.main["kind"] == "Device" and program.script:
-        wanted.notes += unused_settings.in_python(program.main, program.script.program.file)
+        findings.extend(unused_settings.in_python(program.main, program.script.program.file))
     elif program.main["kind"] == "Device":
-        wanted.notes += unused_settings.in_module(program.main, program.data)
+        findings.extend(unused_settings.in_module(program.main, program.data))
     wanted.project = wanted.project or project_program.project_for(program.main)
     in_manifest = {name_of(obj) for obj in program.objects if obj["kind"] == "Device"}
     for entry in [entry for entry in wanted.entries if name_of(entry.device) in in_manifest]:
         name = name_of(entry.device)
-        findings.report(
-            UserError(f"{entry.place}: {MANIFEST} also lists the Device {name}; remove one of them")
-        )
+        findings.report(entry.place.error(f"{MANIFEST} also lists the Device {name}; remove one of them"))
         wanted.entries.remove(entry)
 
 
 def _add_page(wanted: Wanted, files: ProjectFiles) -> None:
-    with findings.within(files.folder / DEVICES):
-        wanted.layout = layout_module.read(files)
-        wanted.page = settings.read(files)
+    wanted.layout = layout_module.read(files, wanted.findings)
+    wanted.page = settings.read(files, wanted.findings)
     if wanted.page:
         wanted.page.node = wanted.node or wanted.page.node or wanted.home
         wanted.page.zone = str(wanted.zone or "")
-    if not findings.error_count():
+    if not wanted.findings.error_count:
         content.check_names(wanted)
 
 
@@ -127,11 +141,9 @@ def _add_secrets(wanted: Wanted, file: Path) -> None:
     if not values:
         return
     has_code = wanted.program or any(map(drivers.has_own_driver, wanted.objects))
-    if has_code or wanted.has_private_page or findings.error_count():
+    if has_code or wanted.has_private_page or wanted.findings.error_count:
         wanted.secrets = values
     else:
-        wanted.notes.append(
-            findings.Note(f"{file}: the project has no program, driver or page that reads it")
-        )
+        wanted.findings.add(Place(file).note("the project has no program, driver or page that reads it"))
     if warning := git.exposure_of(file):
-        wanted.notes.append(warning)
+        wanted.findings.warn(warning)

@@ -3,6 +3,7 @@
 import re
 from pathlib import Path
 
+from kube32.console.findings import Finding, Place
 from kube32.formats.user_files import file_at
 from kube32.project.files import ProjectFiles
 from kube32.sdk.languages import LANGUAGES
@@ -11,17 +12,23 @@ _DEPLOYABLE = re.compile(r"^(?:kind|rules|devices):", re.MULTILINE)
 _APPLIED_SEPARATELY = re.compile(r"^#.*\b(?:kubectl|kube32-cli rules) apply\b", re.MULTILINE)
 
 
-def notes(files: ProjectFiles, used: set[Path]) -> list[str]:
-    """A line for the files in the folder and in its lib that look like part of the project, for each cause."""
-    causes: dict[str, list[str]] = {}
+def warnings(files: ProjectFiles, used: set[Path]) -> list[Finding]:
+    """One for the files in the folder and in its lib that look like part of the project, for each cause."""
+    causes: dict[str, list[Path]] = {}
     for file in sorted([*files.folder.iterdir(), *files.folder.glob("lib/*.py")]):
         is_candidate = file not in used and not file.name.startswith(".") and file.is_file()
         if is_candidate and (cause := _cause(files, file)):
-            causes.setdefault(cause, []).append(str(file) if file.name.isprintable() else ascii(str(file)))
-    return [
-        f"{', '.join(names)} {'are' if names[1:] else 'is'} left out: {cause}"
-        for cause, names in causes.items()
-    ]
+            causes.setdefault(cause, []).append(file)
+    return [warning_about(paths, cause) for cause, paths in causes.items()]
+
+
+def warning_about(files: list[Path], cause: str, most: int | None = None) -> Finding:
+    """It names no more than `most` of the files."""
+    if len(files) == 1 and str(files[0]).isprintable():
+        return Place(files[0]).warning(f"it is left out: {cause}")
+    names = [name if name.isprintable() else ascii(name) for name in map(str, files[:most])]
+    shown = ", ".join(names) + " and others" * (len(names) < len(files))
+    return Place().warning(f"{shown} {'are' if files[1:] else 'is'} left out: {cause}")
 
 
 def _cause(files: ProjectFiles, file: Path) -> str:

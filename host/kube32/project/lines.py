@@ -2,10 +2,12 @@
 
 import re
 from collections.abc import Iterator
+from functools import cache, cached_property
 from pathlib import Path
 
 import yaml
 
+from kube32.console.findings import Place
 from kube32.formats.user_files import file_at
 from kube32.formats.yaml_io import fields
 from kube32.model.objects import Obj, name_of
@@ -19,24 +21,25 @@ class Lines:
     def __init__(self, file: Path) -> None:
         self._file = file
         self._objects: dict[tuple[str, str], yaml.Node] = {}
+        self._members = cache(_members)
         for root in file_at(file).documents or ():
             self._objects.update(_objects_in(root))
 
-    @property
-    def devices(self) -> list[str]:
+    @cached_property
+    def devices(self) -> set[str]:
         """The names of its Devices, valid or not."""
-        return [name for kind, name in self._objects if kind == "Device"]
+        return {name for kind, name in self._objects if kind == "Device"}
 
-    def place_of(self, obj: Obj, path: str = "") -> str:
-        """FILE:LINE for a path such as spec.pins[pin], or for as much of it as the file has."""
+    def place_of(self, obj: Obj, path: str = "") -> Place:
+        """That of a path such as spec.pins[pin], or of as much of it as the file has."""
         if (node := self._objects.get((obj["kind"], name_of(obj)))) is None:
-            return str(self._file)
+            return Place(self._file)
         line = node.start_mark.line
         for index, name in _PATH_PART.findall(path):
-            if (member := _members(node).get(index or name)) is None:
+            if (member := self._members(node).get(index or name)) is None:
                 break
             line, node = member
-        return f"{self._file}:{line + 1}"
+        return Place(self._file, line + 1)
 
 
 def _members(node: yaml.Node | None) -> dict[str, tuple[int, yaml.Node]]:

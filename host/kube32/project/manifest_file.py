@@ -35,17 +35,21 @@ def read(file: Path) -> list[Obj]:
             return []
         documents = yaml_io.load_all(file_at(file).read_yaml(yaml_io.FILE_BYTES))
     objects = [obj for document in documents for obj in _items(document)]
-    for number, obj in enumerate(objects, 1):
-        where = f"{file}: object {number}"
-        meta = obj.get("metadata") if isinstance(obj, dict) else None
-        named = isinstance(meta, dict) and meta.get("name") not in (None, "")
-        if not (named and obj.get("kind") and obj.get("apiVersion")):
-            raise UserError(f"{where} needs apiVersion, kind and metadata.name")
-        _conform(obj, _OBJECT, where)
-        _conform(obj, _KINDS.get(obj["kind"], {}), where)
-        if obj["kind"] == "Pod" and not obj.get("spec", {}).get("containers"):
-            raise UserError(f"{where} needs spec.containers")
+    with about_file(file):
+        for number, obj in enumerate(objects, 1):
+            _check(obj, f"object {number}")
     return objects
+
+
+def _check(obj: Any, where: str) -> None:
+    meta = obj.get("metadata") if isinstance(obj, dict) else None
+    named = isinstance(meta, dict) and meta.get("name") not in (None, "")
+    if not (named and obj.get("kind") and obj.get("apiVersion")):
+        raise UserError(f"{where} needs apiVersion, kind and metadata.name")
+    _conform(obj, _OBJECT, where)
+    _conform(obj, _KINDS.get(obj["kind"], {}), where)
+    if obj["kind"] == "Pod" and not obj.get("spec", {}).get("containers"):
+        raise UserError(f"{where} needs spec.containers")
 
 
 def _items(document: Any) -> list[Any]:

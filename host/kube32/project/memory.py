@@ -1,9 +1,9 @@
 """Checks a memory limit against what the module needs, and suggests a limit that works."""
 
-import sys
 from collections.abc import Sequence
 
 from kube32.console.errors import UserError
+from kube32.console.findings import Finding, Place
 from kube32.contract import K32S
 from kube32.model.needs import amounts
 from kube32.model.objects import Obj, node_of, spec_of, status_of
@@ -15,20 +15,22 @@ def quantity(size: int) -> str:
     return str(size) if size % 1024 else f"{size // 1024}Ki"
 
 
-def check_limit(name: str, limit: int | None, minimum: MinimumMemory) -> None:
-    """Raises UserError if the module cannot run within `limit` bytes. Warns if it may not."""
+def check_limit(name: str, limit: int | None, minimum: MinimumMemory) -> list[Finding]:
+    """Raises UserError if the module cannot run within `limit` bytes. Returns a warning if it may not."""
     if limit is None:
-        return
+        return []
     advice = f"use --memory {quantity(minimum.recommended)}"
     if limit < minimum.required:
         raise UserError(
             f"the memory limit {quantity(limit)} is too small: {name} needs at least {minimum.required} bytes; {advice}"
         )
     if limit < minimum.recommended and minimum.is_exact:
-        print(
-            f"kube32-cli: warning: with the memory limit {quantity(limit)}, {name} may run out of memory; {advice}",
-            file=sys.stderr,
-        )
+        return [
+            Place().warning(
+                f"with the memory limit {quantity(limit)}, {name} may run out of memory; {advice}"
+            )
+        ]
+    return []
 
 
 def fit_advice(limit: int | None, minimum: MinimumMemory) -> str:

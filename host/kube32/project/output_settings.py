@@ -1,11 +1,11 @@
 """Finds the values of max-on-s, initial and restore with which a Python driver cannot start, and a missing restore."""
 
 from collections.abc import Iterator, Sequence
+from functools import cache
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from kube32.console import findings
-from kube32.console.errors import UserError
+from kube32.console.findings import Finding, Severity
 from kube32.contract.devices import setting_key
 from kube32.model import outputs as model_outputs
 from kube32.model.entities import mapping
@@ -24,16 +24,17 @@ _TRUE, _FALSE = ("true", "on", "1"), ("false", "off", "0")
 
 
 def check(wanted: Wanted, folder: Path, *, is_dry_run: bool) -> None:
-    """Raises UserError if a driver is certain to fail, except in a dry run. Any other problem gets a note."""
+    """A driver that is certain to fail is an error, except in a dry run. Any other problem is a warning."""
+    lines_of = cache(lambda name: Lines(folder / name))
     for device, program in wanted.python_programs:
         file = MANIFEST if wanted.program and device is wanted.program.main else DEVICES
         for key, problem, is_fatal in dict.fromkeys(_problems(_config_of(device), program)):
-            place = Lines(folder / file).place_of(device, f"spec.config[{key}]")
-            message = f"{place}: {name_of(device)}: {problem}"
+            place = lines_of(file).place_of(device, f"spec.config[{key}]")
+            message = f"{name_of(device)}: {problem}"
             if is_fatal and not is_dry_run:
-                findings.report(UserError(message))
+                wanted.findings.report(place.error(message))
             else:
-                wanted.notes.append(message)
+                wanted.findings.add(place.warning(message))
 
 
 def _config_of(device: Obj) -> dict[str, str]:
@@ -79,7 +80,7 @@ def _in_flags(config: dict[str, str], keys: dict[str, str]) -> Iterator[tuple[st
             yield key, f"{key} must be false for an output with {keys[_LIMIT]}; remove one of them"
 
 
-def start_notes(device: Obj, declared: Sequence[str]) -> list[str]:
+def start_notes(device: Obj, declared: Sequence[str]) -> list[Finding]:
     """Names the `declared` outputs on a bus that a driver's start turns off, until `restore` is set either way."""
     spec = spec_of(device)
     config = spec["config"] if isinstance(spec.get("config"), dict) else {}
@@ -88,7 +89,7 @@ def start_notes(device: Obj, declared: Sequence[str]) -> list[str]:
     if not names or not spec.keys() & {"i2c", "uart"} or keys & {"restore", "all-restore"}:
         return []
     note = (
-        f"device/{name_of(device)}: each start of its driver turns off {', '.join(names)}, unless it has called "
+        f"each start of its driver turns off {', '.join(names)}, unless it has called "
         "state.load or that is a door; set restore: true in its config to keep the levels, or restore: false"
     )
-    return [findings.Note(note)]
+    return [Finding(Severity.NOTE, note, device=name_of(device))]

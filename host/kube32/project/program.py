@@ -1,11 +1,11 @@
 """A project's program, and the objects that run it. Nothing here contacts a cluster."""
 
-import sys
 from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, Protocol
 
 from kube32.console.errors import UserError
+from kube32.console.findings import FIRST_ERROR, Errors, Finding, Place
 from kube32.contract import K32S, NAMES
 from kube32.formats.wasm_module import ModuleInfo
 from kube32.model.footprint import memory_limit, reserved_bytes
@@ -48,7 +48,7 @@ class Script(Protocol):
     def add_defaults(self, plan: "Program") -> None:
         """Sets what neither the manifest nor an option has set."""
 
-    def warnings(self, plan: "Program") -> list[str]:
+    def warnings(self, plan: "Program", errors: Errors) -> list[Finding]:
         """What the code needs and its objects do not grant."""
 
 
@@ -79,27 +79,19 @@ class Program:
         return self.script.minimum if self.script else minimum_memory(self.data, self.info)
 
 
-def read_compiled(source: Path, name: str, flags: manifests.PodFlags) -> Program:
+def read_compiled(
+    source: Path, name: str, flags: manifests.PodFlags, errors: Errors = FIRST_ERROR
+) -> Program:
     """Reads a module, or a folder with one. Raises UserError."""
     objects: list[Obj] = []
     file, shown = source, str(source)
     if source.is_dir():
         project = Project(source)
         objects, file, shown = project.manifests, project._deployed_module, str(source / MANIFEST)
-        if not objects and (source / MANIFEST).exists():
-            print(
-                f"kube32-cli: {shown} defines no objects, so only the module is deployed",
-                file=sys.stderr,
-            )
         if objects and name:
             raise UserError(f"{shown} already sets the name: omit --name")
         if not file.exists() and project.language:  # which is refused if there is nothing to build
-            raise UserError(f"{file} does not exist. Build it with: kube32-cli build{_argument(source)}")
-        if newer := project.newer_source():
-            print(
-                f"kube32-cli: {newer} is newer than {file}; run kube32-cli build to include the change",
-                file=sys.stderr,
-            )
+            raise not_built(project)
     data, info = read_module(file)
     name = check_name(name or file.stem)
     from_file = not objects
@@ -107,7 +99,7 @@ def read_compiled(source: Path, name: str, flags: manifests.PodFlags) -> Program
         objects = [_bare_pod(name, info)]
     program = Program(name, file, data, info, flags, objects, main_of(objects, shown), from_file)
     program.has_default_objects = from_file
-    settings = project_socket_settings.read(source) if source.is_dir() else SocketSettings()
+    settings = project_socket_settings.read(source, errors) if source.is_dir() else SocketSettings()
     if manifests.pod_of(program.main):
         program.sockets = project_sockets.for_module(socket_settings(program, settings), info)
     if from_file and program.sockets and program.sockets.http_port:
@@ -115,6 +107,20 @@ def read_compiled(source: Path, name: str, flags: manifests.PodFlags) -> Program
         objects.append(_service(name))
     fill(program)
     return program
+
+
+def not_built(project: Project) -> UserError:
+    """For a project whose module is missing."""
+    command = f"kube32-cli build{_argument(project.folder)}"
+    return UserError(f"{project._deployed_module} does not exist. Build it with: {command}")
+
+
+def outdated(project: Project) -> list[Finding]:
+    """A warning if its source is newer than its module."""
+    if not (newer := project.newer_source()):
+        return []
+    advice = "run kube32-cli build to include the change"
+    return [Place().warning(f"{newer} is newer than {project._deployed_module}; {advice}")]
 
 
 def socket_settings(program: Program, settings: SocketSettings) -> SocketSettings:
@@ -222,15 +228,14 @@ def limit_of(program: Program, obj: Obj) -> int | None:
         return None
 
 
-def settle_memory(program: Program, obj: Obj) -> None:
-    """Sets the default memory limit. Raises UserError if the limit is too small."""
+def settle_memory(program: Program, obj: Obj) -> list[Finding]:
+    """Sets the default memory limit, and returns the warnings. Raises UserError if the limit is too small."""
     minimum = program.minimum
     if program.script:
         program.script.add_defaults(program)
     if obj["kind"] == "Device":
-        drivers.settle_memory(obj, program.name, minimum)
-    else:
-        memory.check_limit(program.name, limit_of(program, obj), minimum)
+        return drivers.settle_memory(obj, program.name, minimum)
+    return memory.check_limit(program.name, limit_of(program, obj), minimum)
 
 
 def memory_advice(program: Program, obj: Obj, lacking: int = 0) -> str:

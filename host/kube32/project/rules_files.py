@@ -1,6 +1,5 @@
 """Compiles a rules file with the Devices of manifests. The functions raise UserError."""
 
-import sys
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 
@@ -24,12 +23,6 @@ def with_manifests(text: str, file: Path, sources: Sequence[Path]) -> Compiled:
     devices = []
     for source in sources:
         if not (found := [entry.device for entry in device_file.read(source, is_project=False)]):
-            raise UserError(f"{source}: it has no Device")
+            raise UserError("it has no Device", file=source)
         devices += found
     return compile(text, file, devices, {})
-
-
-def warn(compiled: Compiled, file: Path) -> None:
-    """Prints the compiler's warnings."""
-    for line, message in compiled.rule_set.warnings:
-        print(f"kube32-cli: warning: {file}:{line}: {message}", file=sys.stderr, flush=True)

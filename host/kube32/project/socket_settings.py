@@ -11,7 +11,7 @@ from typing import TypeVar
 
 import yaml
 
-from kube32.console import findings
+from kube32.console.findings import FIRST_ERROR, Errors, Place
 from kube32.contract import CONSTANTS, limits_for
 from kube32.formats.yaml_io import fields
 from kube32.formats.yaml_io.nodes import error_at
@@ -37,8 +37,8 @@ class SocketSettings:
     http_port: int | None = None
     count: int | None = None
     tls_sessions: int | None = None
-    places: dict[str, str] = field(default_factory=dict)
-    """The file and line of each field that the file has."""
+    places: dict[str, Place] = field(default_factory=dict)
+    """That of each field that the file has."""
     is_of_folder: bool = False
     """False for a module that is deployed by itself, which has no file that could ask for anything."""
 
@@ -49,17 +49,20 @@ class SocketSettings:
         return has_list or bool(self.http_port or self.count or self.tls_sessions)
 
 
-def read(folder: Path) -> SocketSettings:
+def read(folder: Path, errors: Errors = FIRST_ERROR) -> SocketSettings:
     """Reports each mistake. Raises UserError."""
     files, largest = files_of(folder), limits_for("laptop")
-    listen = parsed(files, "listen", _host_ports)
+    listen = parsed(files, "listen", partial(_host_ports, errors), errors)
     return SocketSettings(
-        parsed(files, "connect", _targets),
+        parsed(files, "connect", partial(_targets, errors), errors),
         listen,
-        parsed(files, "httpPort", _http_port),
-        parsed(files, "sockets", partial(_count, len(listen or ()), largest.node_sockets)),
+        parsed(files, "httpPort", _http_port, errors),
+        parsed(files, "sockets", partial(_count, len(listen or ()), largest.node_sockets), errors),
         parsed(
-            files, "tlsSessions", lambda node: fields.whole(node, "tlsSessions", 0, largest.node_tls_sessions)
+            files,
+            "tlsSessions",
+            lambda node: fields.whole(node, "tlsSessions", 0, largest.node_tls_sessions),
+            errors,
         ),
         {name: files.settings[name].place for name in FIELDS if name in files.settings},
         is_of_folder=True,
@@ -92,16 +95,18 @@ def _http_port(node: yaml.Node) -> int:
     return port
 
 
-def _entries(node: yaml.Node, name: str, example: str, parse: Callable[[yaml.Node], T]) -> tuple[T, ...]:
+def _entries(
+    node: yaml.Node, name: str, example: str, parse: Callable[[yaml.Node], T], errors: Errors
+) -> tuple[T, ...]:
     found = []
     for item in fields.items(node, name, _MOST_ENTRIES, example):
-        with findings.tolerated():
+        with errors.tolerated():
             found.append(parse(item))
     return tuple(dict.fromkeys(found))
 
 
-def _targets(node: yaml.Node) -> tuple[Target, ...]:
-    return _entries(node, "connect", '["db.example:5432", "*:123/udp"]', _target)
+def _targets(errors: Errors, node: yaml.Node) -> tuple[Target, ...]:
+    return _entries(node, "connect", '["db.example:5432", "*:123/udp"]', _target, errors)
 
 
 def _target(node: yaml.Node) -> Target:
@@ -117,8 +122,8 @@ def _target(node: yaml.Node) -> Target:
     return target
 
 
-def _host_ports(node: yaml.Node) -> tuple[HostPort, ...]:
-    return _entries(node, "listen", "[2121, 5300/udp]", _host_port)
+def _host_ports(errors: Errors, node: yaml.Node) -> tuple[HostPort, ...]:
+    return _entries(node, "listen", "[2121, 5300/udp]", _host_port, errors)
 
 
 def _host_port(node: yaml.Node) -> HostPort:

@@ -5,15 +5,15 @@ from typing import TypeVar
 
 import yaml
 
-from kube32.console import findings
+from kube32.console.findings import Errors
 from kube32.project.files import ProjectFiles
 
 T = TypeVar("T")
 
 
-def parsed(files: ProjectFiles, name: str, parse: Callable[[yaml.Node], T]) -> T | None:
+def parsed(files: ProjectFiles, name: str, parse: Callable[[yaml.Node], T], errors: Errors) -> T | None:
     """None if the setting is absent or invalid. `parse` raises TextError, which is reported with its line."""
     if (setting := files.settings.get(name)) and not setting.problem:
-        with findings.tolerated():
+        with errors.tolerated():
             return parse(setting.node)
     return None

@@ -5,6 +5,7 @@ from collections.abc import Callable, Iterator
 from fnmatch import fnmatchcase
 from pathlib import Path
 
+from kube32.console.findings import Finding, device_warning
 from kube32.contract.devices import setting_key
 from kube32.contract.mqtt import OUTPUT_TYPES
 from kube32.model.devices import variable_name
@@ -15,7 +16,7 @@ _PREFIX = "CONFIG_"
 _OF_OUTPUTS = ("max-on-s", "initial", "restore")
 
 
-def in_python(device: Obj, file: Path) -> list[str]:
+def in_python(device: Obj, file: Path) -> list[Finding]:
     """A warning for each setting. `file` is the driver's main file."""
     patterns = (
         ["max-age-s", "rmt-pin.*", "callbacks-wait", *_patterns(list(_nodes(file)))]
@@ -25,7 +26,7 @@ def in_python(device: Obj, file: Path) -> list[str]:
     return _warnings(device, lambda key: any(fnmatchcase(setting_key(key), setting_key(p)) for p in patterns))
 
 
-def in_module(device: Obj, module: bytes) -> list[str]:
+def in_module(device: Obj, module: bytes) -> list[Finding]:
     """The same for a compiled driver, whose data has the name of each variable that it reads."""
     encodings = ("utf-8", "utf-16-le")  # the second is AssemblyScript's
 
@@ -38,13 +39,14 @@ def in_module(device: Obj, module: bytes) -> list[str]:
     return _warnings(device, is_used)
 
 
-def _warnings(device: Obj, is_used: Callable[[str], bool]) -> list[str]:
+def _warnings(device: Obj, is_used: Callable[[str], bool]) -> list[Finding]:
     config = spec_of(device).get("config")
     found = []
     for key in map(str, config if isinstance(config, dict) else ()):
         if key.isprintable() and not is_used(key):  # the API server refuses other keys
             cause = ", because it declares no output" if setting_key(key) in _OF_OUTPUTS else ""
-            found.append(f"device/{name_of(device)}: its driver does not use the setting {key}{cause}")
+            message = f"its driver does not use the setting {key}{cause}"
+            found.append(device_warning(name_of(device), message, key))
     return found
 
 

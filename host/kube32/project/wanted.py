@@ -5,10 +5,9 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 from zoneinfo import ZoneInfo
 
-from kube32.console import findings
 from kube32.console.errors import UserError
+from kube32.console.findings import FIRST_ERROR, Errors, Findings
 from kube32.model.objects import Obj, name_of, namespace_of, node_of
-from kube32.project import rules_files
 from kube32.project.device_file import Entry
 from kube32.project.ownership import label
 from kube32.project.page.layout import Layout
@@ -25,7 +24,7 @@ class Wanted:
     """`project` is "" for a module or a rules file that is deployed by itself.
 
     `node` is "" or the user's choice for everything. `secrets` is None without a secrets.yaml that has values.
-    `notes` are warnings about the files, such as those that are left out.
+    `findings` are those of reading the files. After an error, the other fields have only the valid parts.
     """
 
     project: str
@@ -34,7 +33,7 @@ class Wanted:
     node: str = ""
     program: Program | None = None
     secrets: dict[str, str] | None = field(default=None, repr=False)
-    notes: list[str] = field(default_factory=list)
+    findings: Findings = field(default_factory=Findings, compare=False)
     zone: ZoneInfo | None = None
     """That of devices.yaml, or else that of the rules."""
     page: PageSettings | None = None
@@ -45,14 +44,7 @@ class Wanted:
     layout: Layout = field(default_factory=Layout)
     secrets_file: str = "secrets.yaml"
     """The file that gives the `secrets`."""
-    rules_text: str = field(init=False)
-
-    def __post_init__(self) -> None:
-        try:  # once, because it may be a pipe
-            self.rules_text = rules_files.read(self.rules) if self.rules else ""
-        except UserError as error:
-            findings.report(error)
-            self.rules, self.rules_text = None, ""
+    rules_text: str = ""
 
     @property
     def has_private_page(self) -> bool:
@@ -95,9 +87,9 @@ class Wanted:
         """The environment variables that the code of one of the `objects` reads. None if they are unknown."""
         return next((code.needs.variables for each, code in self.python_programs if each is obj), None)
 
-    def rule_objects(self, others: list[Obj] | None = None) -> list[Obj]:
+    def rule_objects(self, others: list[Obj] | None = None, errors: Errors = FIRST_ERROR) -> list[Obj]:
         """The objects that run the rules, which may also use the Devices `others`. Raises UserError."""
-        compiled = self.compiled_rules(others)
+        compiled = self.compiled_rules(others, errors)
         return [label(obj, self.project) for obj in compiled.objects] if compiled else []
 
     def printed_rule_objects(self, others: list[Obj] | None = None) -> list[Obj]:
@@ -111,14 +103,16 @@ class Wanted:
                 )
         return objects
 
-    def compiled_rules(self, others: list[Obj] | None = None) -> Compiled | None:
+    def compiled_rules(
+        self, others: list[Obj] | None = None, errors: Errors = FIRST_ERROR
+    ) -> Compiled | None:
         """The rules, as far as the project's own Devices and `others` tell. Raises UserError."""
         if not self.rules:
             return None
         known = {name_of(device): device for device in (*(others or []), *self.devices)}
         home = next(filter(None, map(node_of, self.devices)), self.home)
         return compile_text(
-            self.rules_text, self.rules, list(known.values()), self.descriptions, self.node, home
+            self.rules_text, self.rules, list(known.values()), self.descriptions, self.node, home, errors
         )
 
 

@@ -88,7 +88,9 @@ class Compiler:
     def __init__(self, runtime: bytes, cache: Path | None = None) -> None:
         self._loaded = load(runtime, cache)
 
-    def compile(self, name: str, source: str, shown: str = "", *, is_stripped: bool = False) -> bytes:
+    def compile(
+        self, name: str, source: str, shown: Path | None = None, *, is_stripped: bool = False
+    ) -> bytes:
         """`name` appears in tracebacks. Stripped code has no line numbers and no assertions.
 
         Raises UserError, which has the line and calls the file `shown`.
@@ -121,4 +123,4 @@ class Compiler:
         lines = _PLACE.findall("\n".join(log))
         cause = next((line for line in log if re.match(r"\w+Error", line)), log[-1])
         cause = cause.replace("RuntimeError: maximum recursion depth exceeded", _TOO_DEEP)
-        raise UserError(f"{shown or name}{f':{lines[-1]}' if lines else ''}: {cause}", 1)
+        raise UserError(cause, 1, file=shown or Path(name), line=int(lines[-1]) if lines else 0)

@@ -9,8 +9,8 @@ from dataclasses import dataclass, field, replace
 from functools import cache
 from pathlib import Path
 
-from kube32.console import findings
 from kube32.console.errors import UserError
+from kube32.console.findings import FIRST_ERROR, Errors, Finding, Place
 from kube32.python import runtime
 from kube32.python.analysis import (
     absent,
@@ -62,7 +62,7 @@ class Program:
     needs: Needs
     library: dict[str, bytes] = field(default_factory=dict)
     other_heap_bytes: int = 0
-    warnings: tuple[str, ...] = ()
+    warnings: tuple[Finding, ...] = ()
     compact: "Program | None" = None
     is_compact: bool = False
     files: tuple[Path, ...] = ()
@@ -81,9 +81,9 @@ class Program:
     """The names in its code that may stand for a function."""
     has_sockets: bool = False
     """Whether it can import the socket library."""
-    certain_places: frozenset[str] = frozenset()
+    certain_places: frozenset[Place] = frozenset()
     """As certainty.places_in."""
-    header_reads: dict[str, str] = field(default_factory=dict)
+    header_reads: dict[str, Place] = field(default_factory=dict)
     """Where it may first read each request header that a Service drops."""
 
     @property
@@ -138,12 +138,12 @@ def available() -> frozenset[str]:
     )
 
 
-def read(file: Path, *, settings: Settings | None = None) -> Program:
+def read(file: Path, *, settings: Settings | None = None, errors: Errors = FIRST_ERROR) -> Program:
     """Other modules are beside the file, or in `lib` there. Raises UserError with the file and the line."""
     settings, boot = settings or Settings(), file.with_name(_BOOT)
     has_boot = file.name == MAIN and os.path.lexists(boot)
     runs_boot = has_boot and _BOOT not in loader.load(file, reserved=_RESERVED)  # an import runs it only once
-    return _read(file, boot if runs_boot else None, settings)
+    return _read(file, boot if runs_boot else None, settings, errors)
 
 
 def _imports_without_lines(tree: ast.Module) -> list[ast.stmt]:
@@ -155,7 +155,7 @@ def _imports_without_lines(tree: ast.Module) -> list[ast.stmt]:
     return list(imports)
 
 
-def _read(file: Path, boot: Path | None, settings: Settings) -> Program:
+def _read(file: Path, boot: Path | None, settings: Settings, errors: Errors) -> Program:
     modules: dict[str, bytes] = {}
     trees: dict[Path, ast.Module] = {}
     references: dict[str, References] = {}
@@ -167,7 +167,7 @@ def _read(file: Path, boot: Path | None, settings: Settings) -> Program:
     for path, source in sources.items():
         is_first = source.file in (file, boot)
         name = source.file.name if source.file and is_first else path
-        with findings.tolerated():
+        with errors.tolerated():
             modules[path] = (
                 _compiled(source, name)
                 if path in must_compile
@@ -178,19 +178,19 @@ def _read(file: Path, boot: Path | None, settings: Settings) -> Program:
             trees[source.file] = source.tree
         if source.file and path in always_run:
             for problem in failing.of_imports(source.file, source.tree, importable):
-                findings.report(UserError(problem, 1))
+                errors.report(problem)
         for problem in _missing_modules(source, built_in):
             if path in always_run:
-                findings.report(UserError(problem, 1))
+                errors.report(problem)
             else:
-                warnings.append(f"{problem}. The program fails only if it imports this file.")
+                warnings.append(_if_imported(problem))
     warnings += _undefined_names(trees, file, boot, references)
     started = {each.file: each.tree for path, each in sources.items() if each.file and path in must_compile}
     certain = certainty.places_in(started, [file, boot or file])
     if boot:  # both files have the same variables
         trees[file].body[:0] = _imports_without_lines(trees[boot])
     data_files = None if settings.has_unread_files else settings.files
-    needs = needs_of(trees, file, data_files=data_files, settings=settings)
+    needs = needs_of(trees, file, data_files=data_files, settings=settings, errors=errors)
     if "socket" not in socket_imports.built_in(sources):
         needs.sockets = SocketUse()
     replaced = features.replacements(references, needs, settings)
@@ -207,7 +207,7 @@ def _read(file: Path, boot: Path | None, settings: Settings) -> Program:
     heap_bytes += body_bytes
     heap_bytes += large.further_heap_bytes(modules)
     warnings += [
-        findings.Note(f"{place}: no chip has GPIO {pin}, so it is not requested, and opening it fails")
+        place.note(f"no chip has GPIO {pin}, so it is not requested, and opening it fails")
         for place, pin in needs.dropped_pins
     ]
     warnings += needs.failing_calls
@@ -226,7 +226,7 @@ def _read(file: Path, boot: Path | None, settings: Settings) -> Program:
         needs,
         library,
         heap_bytes,
-        tuple(certainty.graded((each for each in warnings if not each.startswith(f"{file}:0:")), certain)),
+        tuple(certainty.graded((each for each in warnings if each.place != Place(file)), certain, errors)),
         files=tuple(trees),
         unused_heap_bytes=memory.unused_output_bytes(trees.values()) + body_bytes,
         words=_words_in(references),
@@ -259,7 +259,7 @@ def _words_in(references: dict[str, References]) -> frozenset[str]:
     return frozenset(words)
 
 
-def _sources_of(file: Path, boot: Path | None) -> tuple[dict[str, loader.Source], list[str]]:
+def _sources_of(file: Path, boot: Path | None) -> tuple[dict[str, loader.Source], list[Finding]]:
     """The program's files as they are compiled, and warnings."""
     first = {_BOOT_PATH: boot} if boot else {}
     sources = loader.load(file, first, reserved=_RESERVED)
@@ -322,25 +322,23 @@ def _extended(program: Program, added: dict[str, bytes]) -> Program:
 
 def _undefined_names(
     trees: dict[Path, ast.Module], main: Path, boot: Path | None, references: dict[str, References]
-) -> list[str]:
+) -> list[Finding]:
     """The installed packages in `lib` are not the user's to fix."""
     first = [tree for file, tree in trees.items() if file in (main, boot)]
     imported = {name for file in references.values() for name, _ in file.imports}
-    kind = (
-        str if imported & {"builtins", "__main__"} else certainty.Failure
-    )  # another file may define the name
-    found: list[str] = []
+    may_be_defined = bool(imported & {"builtins", "__main__"})  # by another file
+    found: list[Finding] = []
     for file, tree in trees.items():
         if not file.is_relative_to(main.parent / "lib"):
-            found += map(kind, undefined.names_in(file, tree, first if tree in first else [], available()))
-    return found
+            found += undefined.names_in(file, tree, first if tree in first else [], available())
+    return [each.place.warning(each.message) for each in found] if may_be_defined else found
 
 
-def _missing_modules(source: loader.Source, built_in: frozenset[str]) -> list[str]:
+def _missing_modules(source: loader.Source, built_in: frozenset[str]) -> list[UserError]:
     if source.parse_error:  # its imports are only guessed
         return []
     return [
-        f"{source.file}:{line}: there is no module {name}; {advice_for(name)}"
+        Place(source.file, line).error(f"there is no module {name}; {advice_for(name)}", 1)
         for name, line in source.required.items()
         if name not in built_in
     ]
@@ -355,7 +353,7 @@ def _compacted(whole: Program, references: dict[str, References], trees: list[as
     return replace(whole, library=library, other_heap_bytes=heap_bytes, is_compact=True)
 
 
-def _misuses_of_kube32(trees: dict[Path, ast.Module]) -> list[str]:
+def _misuses_of_kube32(trees: dict[Path, ast.Module]) -> list[Finding]:
     checks = (mistakes.unknown_names, mistakes.routes_without_request)
     return [message for file, tree in trees.items() for check in checks for message in check(file, tree)]
 
@@ -369,29 +367,33 @@ def _check_integers(source: loader.Source) -> None:
                 raise UserError("the number has too many digits", 1, file=source.file, line=node.lineno)
 
 
-def _compiled_or_failing(source: loader.Source, name: str, warnings: list[str]) -> bytes:
+def _if_imported(error: UserError) -> Finding:
+    message = f"{error.message}. The program fails only if it imports this file."
+    return Place(error.file, error.line).warning(message)
+
+
+def _compiled_or_failing(source: loader.Source, name: str, warnings: list[Finding]) -> bytes:
     """For a module that may never be imported. One that does not compile raises SyntaxError then, as on a board."""
     try:
         return _compiled(source, name)
     except UserError as error:
         if len(name.encode()) > archive.PATH_BYTES:
             raise
-        warnings.append(f"{error}. The program fails only if it imports this file.")
-        cause = str(error).replace(str(source.file), name).replace(" SyntaxError:", "")
+        warnings.append(_if_imported(error))
+        cause = f"{Place(Path(name), error.line)}: {error.message.removeprefix('SyntaxError: ')}"
         return runtime.compiler().compile(name, f"raise SyntaxError({cause!r})")
 
 
 def _compiled(source: loader.Source, name: str) -> bytes:
     """MicroPython's message about a syntax error takes precedence over CPython's."""
-    file = source.file or name
+    file = source.file or Path(name)
     if source.read_error:
         raise source.read_error
     _check_integers(source)
     try:
-        code = runtime.compiler().compile(name, source.text, str(file))
+        code = runtime.compiler().compile(name, source.text, file)
     except UserError as error:
-        cause = next(mistakes.colons_in_f_strings(file, source.tree), str(error))
-        raise UserError(cause, error.code) from None
+        raise next(mistakes.colons_in_f_strings(file, source.tree), error) from None
     if source.parse_error:
         raise source.parse_error
     if len(name.encode()) > archive.PATH_BYTES:

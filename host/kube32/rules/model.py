@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from zoneinfo import ZoneInfo
 
 from kube32.console.errors import UserError
+from kube32.console.findings import Finding
 from kube32.model.objects import Obj
 from kube32.model.outputs import MAIN
 from kube32.rules import format as fmt
@@ -122,7 +123,7 @@ class Rule:
 class RuleSet:
     """`numbers` has the spec of each number and flag that the file creates, with a nodeName only if it gives one.
 
-    `warnings` has a line and a message for each trap in the file.
+    `warnings` has a warning or a note for each trap in the file.
     """
 
     name: str
@@ -130,7 +131,7 @@ class RuleSet:
     numbers: dict[str, Obj] = field(default_factory=dict)
     interlocks: tuple[tuple[str, ...], ...] = ()
     rules: tuple[Rule, ...] = ()
-    warnings: tuple[tuple[int, str], ...] = ()
+    warnings: tuple[Finding, ...] = ()
     location: tuple[float, float] | None = None
 
     @property

@@ -4,11 +4,12 @@ import base64
 import json
 from collections import Counter
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from hashlib import sha256
 from importlib.resources import files
 from pathlib import Path, PurePosixPath
 
+from kube32.console.findings import FIRST_ERROR, Errors, Place
 from kube32.contract import NAMES, limits_for
 from kube32.formats.text_files import TextError
 from kube32.formats.user_files import file_at
@@ -98,6 +99,7 @@ def compile_text(
     descriptions: Mapping[str, Obj] | None = None,
     numbers_on: str = "",
     default_node: str = "",
+    errors: Errors = FIRST_ERROR,
 ) -> Compiled:
     """`descriptions` are those of running drivers, by the Device's name. Raises RulesError.
 
@@ -105,8 +107,10 @@ def compile_text(
     """
     by_name = {name_of(device): device for device in devices}
     catalog = {name: known(device, (descriptions or {}).get(name)) for name, device in by_name.items()}
+    zone = zone_beside(path, stands_in=bool(errors.error_count))
     try:
-        rule_set, catalog = reader.read(text, _default_name(path), catalog, zone_beside(path))
+        rule_set, catalog = reader.read(text, _default_name(path), catalog, zone, errors.at(Place(path)))
+        rule_set = replace(rule_set, warnings=tuple(replace(each, file=path) for each in rule_set.warnings))
         program = encode(rule_set, catalog)
         nodes = {name: catalog[name].node for name in rule_set.devices if name not in rule_set.numbers}
         for name in nodes:
@@ -129,7 +133,7 @@ def render(path: Path, devices: list[Obj], numbers_on: str = "", default_node: s
     """The objects for a rules file and the manifests of its Devices. Needs no cluster. Raises RulesError."""
     compiled = compile_text(read_file(path), path, devices, None, numbers_on, default_node)
     if problem := _unresolved(compiled.rule_set):
-        raise RulesError(f"{path}: {problem}")
+        raise RulesError(problem, file=path)
     return compiled.objects
 
 

@@ -3,9 +3,6 @@
 from pathlib import Path
 from zoneinfo import ZoneInfo
 
-import yaml
-
-from kube32.console import findings
 from kube32.formats.text_files import TextError
 from kube32.formats.user_files import UserFile, file_at
 from kube32.rules import reader
@@ -15,22 +12,19 @@ class StandIn(ZoneInfo):
     """Takes the place of an invalid zone."""
 
 
-def zone_in(file: UserFile) -> ZoneInfo | None:
-    """The top-level `timezone` of a YAML file."""
-    return _zone_of(file.fields["timezone"]) if "timezone" in file.fields else None
+def zone_in(file: UserFile, *, stands_in: bool = False) -> ZoneInfo | None:
+    """The top-level `timezone` of a YAML file.
 
-
-def _zone_of(node: yaml.Node) -> ZoneInfo | None:
-    """While findings are collected, an invalid zone gets a stand-in, so that it is not also reported as missing."""
+    With `stands_in`, an invalid zone gets a stand-in, so that it is not also reported as missing.
+    """
+    if file.documents is None and "timezone" in file.yaml_text:
+        return StandIn("UTC") if stands_in else None
     try:
-        return reader._zone(node)
+        return reader._zone(file.fields["timezone"]) if "timezone" in file.fields else None
     except TextError:
-        return StandIn("UTC") if findings.is_collecting() else None
+        return StandIn("UTC") if stands_in else None
 
 
-def zone_beside(rules: Path) -> ZoneInfo | None:
+def zone_beside(rules: Path, *, stands_in: bool = False) -> ZoneInfo | None:
     """That of the devices.yaml in the folder of a rules file."""
-    file = file_at(rules.parent / "devices.yaml")
-    if file.documents is None and "timezone" in file.yaml_text and findings.is_collecting():
-        return StandIn("UTC")
-    return zone_in(file)
+    return zone_in(file_at(rules.parent / "devices.yaml"), stands_in=stands_in)

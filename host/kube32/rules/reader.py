@@ -9,7 +9,7 @@ from dataclasses import replace
 
 import yaml
 
-from kube32.console import findings
+from kube32.console.findings import FIRST_ERROR, Errors, Place
 from kube32.formats import yaml_io
 from kube32.formats.text_files import TextError
 from kube32.formats.yaml_io.nodes import error_at
@@ -71,7 +71,9 @@ def _text(node: yaml.Node, what: str) -> str:
     return str(node.value).strip()
 
 
-def _mapping(node: yaml.Node, what: str, fields: Collection[str] | None = None) -> dict[str, yaml.Node]:
+def _mapping(
+    node: yaml.Node, what: str, errors: Errors, fields: Collection[str] | None = None
+) -> dict[str, yaml.Node]:
     if not isinstance(node, yaml.MappingNode):
         listed = f" with the fields {', '.join(fields)}" if fields else ""
         raise error_at(node, f"{what} must be a mapping{listed}")
@@ -85,11 +87,11 @@ def _mapping(node: yaml.Node, what: str, fields: Collection[str] | None = None) 
             if node.flow_style and value.tag == NULL:
                 raise error_at(key, f"unexpected {quoted(name)}; inside braces, quote a text that has commas")
             is_else = name in ("else", "otherwise") and fields is _RULE_FIELDS
-            findings.report(error_at(key, _NO_ELSE if is_else else str(unknown("field", name, fields))))
+            errors.report(error_at(key, _NO_ELSE if is_else else str(unknown("field", name, fields))))
             if not is_else and (meant := nearest(name, fields)):
                 misspelled[meant] = value
         elif name in found:
-            findings.report(error_at(key, f"{quoted(name)} is given twice in {what}"))
+            errors.report(error_at(key, f"{quoted(name)} is given twice in {what}"))
         else:
             found[name] = value
     return misspelled | found
@@ -119,15 +121,15 @@ def _zone(node: yaml.Node) -> zoneinfo.ZoneInfo:
     raise error_at(node, str(unknown("time zone", name, zones)))
 
 
-def _zone_or_stand_in(node: yaml.Node) -> zoneinfo.ZoneInfo:
-    with findings.tolerated():
+def _zone_or_stand_in(node: yaml.Node, errors: Errors) -> zoneinfo.ZoneInfo:
+    with errors.tolerated():
         return _zone(node)
     return zoneinfo.ZoneInfo("UTC")
 
 
-def _flag(name: str, node: yaml.Node) -> Obj:
+def _flag(name: str, node: yaml.Node, errors: Errors) -> Obj:
     """The spec of its Device."""
-    fields = {} if node.tag == NULL else _mapping(node, f"the flag {name}", _FLAG_FIELDS)
+    fields = {} if node.tag == NULL else _mapping(node, f"the flag {name}", errors, _FLAG_FIELDS)
     initial = _text(fields["initial"], "initial").lower() if "initial" in fields else "off"
     if initial not in ("on", "off", "true", "false"):
         raise error_at(fields["initial"], "initial must be on or off")
@@ -139,7 +141,7 @@ def _flag(name: str, node: yaml.Node) -> Obj:
     }
 
 
-def _own_devices(fields: Mapping[str, yaml.Node]) -> dict[str, Obj]:
+def _own_devices(fields: Mapping[str, yaml.Node], errors: Errors = FIRST_ERROR) -> dict[str, Obj]:
     """The specs of the file's numbers and flags. Flags may be a list of names."""
     found: dict[str, Obj] = {}
     for key, spec_of in (("numbers", _number), ("flags", _flag)):
@@ -151,7 +153,7 @@ def _own_devices(fields: Mapping[str, yaml.Node]) -> dict[str, Obj]:
                 (_text(item, "a flag"), yaml.ScalarNode(NULL, "", item.start_mark)) for item in node.value
             ]
         else:
-            entries = [*_mapping(node, f"'{key}'").items()]
+            entries = [*_mapping(node, f"'{key}'", errors).items()]
         for name, entry in entries:
             if not is_dns_label(name) or not name[0].isalpha():
                 raise error_at(
@@ -160,16 +162,16 @@ def _own_devices(fields: Mapping[str, yaml.Node]) -> dict[str, Obj]:
             if name in found:
                 raise error_at(entry, f"{quoted(name)} is given twice")
             found[name] = {"driver": key.removesuffix("s")}  # lets the rules be checked after an error
-            with findings.tolerated():
-                found[name] = spec_of(name, entry)
+            with errors.tolerated():
+                found[name] = spec_of(name, entry, errors)
             if len(found) > fmt.MAX_DEVICES_LARGE:
                 raise error_at(entry, f"there are more than {fmt.MAX_DEVICES_LARGE} numbers and flags")
     return found
 
 
-def _number(name: str, node: yaml.Node) -> Obj:
+def _number(name: str, node: yaml.Node, errors: Errors) -> Obj:
     """The spec of its Device."""
-    fields = _mapping(node, f"the number {name}", _NUMBER_FIELDS)
+    fields = _mapping(node, f"the number {name}", errors, _NUMBER_FIELDS)
     config: Obj = {"min": 0, "max": 100}
     for key in [key for key in _NUMBER_FIELDS[:4] if key in fields]:
         with _at(fields[key]):
@@ -213,9 +215,12 @@ def _is_relative(action: Action) -> bool:
 
 
 class _RuleReader:
-    def __init__(self, node: yaml.Node, devices: Mapping[str, Known], rule_set: RuleSet, text: str) -> None:
+    def __init__(
+        self, node: yaml.Node, devices: Mapping[str, Known], rule_set: RuleSet, text: str, errors: Errors
+    ) -> None:
         self._node, self._devices, self._set, self._file = node, devices, rule_set, text
-        self._fields = _mapping(node, "a rule", _RULE_FIELDS)
+        self._errors = errors
+        self._fields = _mapping(node, "a rule", errors, _RULE_FIELDS)
         self._holds = "until" in self._fields or "while" in self._fields
         self._has_changes = False
 
@@ -251,15 +256,15 @@ class _RuleReader:
     def report_all(self) -> None:
         """After `read` has failed, reports the mistakes in each of the other fields."""
         for key in ("when", "while", "until", "if"):
-            with findings.tolerated():
+            with self._errors.tolerated():
                 if key != "when" or not self._period():
                     self._condition(key)
         for check in (self._name, self._failsafe, self._retrigger, lambda: self._delay(())):
-            with findings.tolerated():
+            with self._errors.tolerated():
                 check()
         if "then" in self._fields:
             for item in _items(self._fields["then"], "'then'"):
-                with findings.tolerated(), _at(item):
+                with self._errors.tolerated(), _at(item):
                     list(parse_actions(Words(_text(item, "'then'"), self._devices)))
             self._actions()
 
@@ -370,7 +375,7 @@ class _RuleReader:
         if self._set.location is None and any(isinstance(term, _sun.SunTerm) for term in terms):
             problems.append(_sun.NO_LOCATION)
         for problem in problems[:-1]:
-            findings.report(error_at(node, problem))
+            self._errors.report(error_at(node, problem))
         if problems:
             raise RulesError(problems[-1])
 
@@ -458,23 +463,25 @@ def _rule_names(nodes: list[yaml.Node]) -> tuple[str, ...]:
     return tuple(dict.fromkeys(filter(None, (node.value.strip() for node in names))))
 
 
-def _rules(nodes: list[yaml.Node], devices: Mapping[str, Known], rule_set: RuleSet, text: str) -> list[Rule]:
+def _rules(
+    nodes: list[yaml.Node], devices: Mapping[str, Known], rule_set: RuleSet, text: str, errors: Errors
+) -> list[Rule]:
     found = []
     for node in nodes:
-        with findings.tolerated():
-            reader = _RuleReader(node, devices, rule_set, text)
+        with errors.tolerated():
+            reader = _RuleReader(node, devices, rule_set, text, errors)
             try:
                 found.append(reader.read())
             except TextError as error:
-                findings.report(error)
+                errors.report(error)
                 reader.report_all()
     return found
 
 
-def _fields_and_name(text: str, name: str) -> tuple[dict[str, yaml.Node], str]:
+def _fields_and_name(text: str, name: str, errors: Errors) -> tuple[dict[str, yaml.Node], str]:
     if (root := yaml_io.compose(text)) is None:
         raise TextError("the file is empty; it needs a list 'rules'")
-    fields = _mapping(root, "the file", _FILE_FIELDS)
+    fields = _mapping(root, "the file", errors, _FILE_FIELDS)
     if not fields.keys() & {"rules", "interlocks", "numbers", "flags"}:
         raise error_at(root, "the file needs a list 'rules'")
     if "name" in fields:
@@ -489,47 +496,56 @@ def _fields_and_name(text: str, name: str) -> tuple[dict[str, yaml.Node], str]:
 
 def name_of(text: str, default: str) -> str:
     """The name of a file's rules. Raises TextError."""
-    return _fields_and_name(text, default)[1]
+    return _fields_and_name(text, default, FIRST_ERROR)[1]
 
 
 def read(
-    text: str, name: str, devices: Mapping[str, Known], zone: zoneinfo.ZoneInfo | None = None
+    text: str,
+    name: str,
+    devices: Mapping[str, Known],
+    zone: zoneinfo.ZoneInfo | None = None,
+    errors: Errors = FIRST_ERROR,
 ) -> tuple[RuleSet, dict[str, Known]]:
     """Returns the rules, and the Devices with the file's own. `name` and `zone` are defaults. Raises TextError."""
-    fields, name = _fields_and_name(text, name)
-    zone = _zone_or_stand_in(fields["timezone"]) if "timezone" in fields else zone
+    fields, name = _fields_and_name(text, name, errors)
+    zone = _zone_or_stand_in(fields["timezone"], errors) if "timezone" in fields else zone
     location = _sun.location_in(fields["location"]) if "location" in fields else None
     rule_set, devices = RuleSet(name, zone, location=location), _Catalog(devices)
-    for key, spec in _own_devices(fields).items():
+    for key, spec in _own_devices(fields, errors).items():
         rule_set.numbers[key] = spec
         devices[key] = known({"metadata": {"name": key}, "spec": spec})
     groups = _list(fields["interlocks"], "'interlocks'", _MAX_INTERLOCKS) if "interlocks" in fields else []
-    errors, interlocks = findings.error_count(), []
+    earlier_errors, interlocks = errors.error_count, []
     for group in groups:
-        with findings.tolerated():
+        with errors.tolerated():
             interlocks.append(_interlock(group, devices))
     rule_set = replace(rule_set, interlocks=tuple(interlocks))
     nodes = _list(fields["rules"], "'rules'", fmt.MAX_RULES) if "rules" in fields else []
     devices.rule_names = _rule_names(nodes)
-    written = _rules(nodes, devices, rule_set, text)
-    if findings.error_count() == errors:  # a faulty rule may turn an output on
+    written = _rules(nodes, devices, rule_set, text, errors)
+    if errors.error_count == earlier_errors:  # a faulty rule may turn an output on
         for rule in written:
             for mistake in meaning.lone_offs(rule, written):
-                findings.report(TextError(mistake, rule.source["line"]))
+                errors.report(TextError(mistake, rule.source["line"]))
     warnings = [
-        (rule.source["line"], each) for rule in written for each in traps.in_rule(rule, written, devices)
+        replace(each, line=rule.source["line"])
+        for rule in written
+        for each in traps.in_rule(rule, written, devices)
     ]
     if mismatch := _sun.mismatch(zone, location):
-        warnings.append((fields["location"].start_mark.line + 1, mismatch))
+        warnings.append(Place(line=fields["location"].start_mark.line + 1).warning(mismatch))
     rules = tuple(meaning.resolved(rule, devices) for rule in written)
     for rule in rules:
         if rule.override_ms and all(action.kind == fmt.DO_BLOCK for action in rule.actions):
             raise TextError("this 'off' acts as a block, and nothing overrides a block", rule.source["line"])
         for mistake in sequences.mistakes_in(rule, rules):
-            findings.report(TextError(mistake, rule.source["line"]))
+            errors.report(TextError(mistake, rule.source["line"]))
     rule_set = replace(rule_set, rules=rules)
-    if findings.error_count() == errors:  # a faulty rule may turn an output off
+    if errors.error_count == earlier_errors:  # a faulty rule may turn an output off
         warnings += [
-            (rule.source["line"], each) for rule in rules for each in traps._latches(rule, rule_set, devices)
+            replace(each, line=rule.source["line"])
+            for rule in rules
+            for each in traps._latches(rule, rule_set, devices)
         ]
-    return replace(rule_set, warnings=tuple(dict.fromkeys(sorted(warnings)))), devices
+    warnings.sort(key=lambda each: (each.line, each.message))
+    return replace(rule_set, warnings=tuple(dict.fromkeys(warnings))), devices

@@ -1,7 +1,6 @@
 """The step `wait: {mock: ...}`, which checks a request that a mock has received."""
 
 from dataclasses import dataclass
-from urllib.parse import urlsplit
 
 import yaml
 
@@ -26,10 +25,6 @@ class ExpectedCall:
             and all(part in call.body for part in self.contains)
             and self.headers.items() <= call.headers.items()
         )
-
-    def is_served_by(self, action: object) -> bool:
-        """Whether an action is a mock of this host."""
-        return isinstance(action, world.Mock) and urlsplit(action.url).hostname == urlsplit(self.url).hostname
 
     def describe(self, call: Call) -> str:
         """A call with only the headers that the step names, because others may hold credentials."""

@@ -6,10 +6,10 @@ from pathlib import Path
 
 import yaml
 
-from kube32.console import findings as console_findings
 from kube32.console.errors import UserError
+from kube32.console.findings import Place
 from kube32.formats.yaml_io import fields
-from kube32.formats.yaml_io.nodes import error_at
+from kube32.formats.yaml_io.nodes import error_at, line_of
 from kube32.model.objects import Obj
 from kube32.project import folder as project_folder
 from kube32.project.manifests import PodFlags
@@ -19,11 +19,11 @@ _MOST_PROJECTS = 4
 
 @dataclass(frozen=True, slots=True)
 class Neighbor:
-    """`hardware` is "" for the project's default board. `place` is the file and line that name it."""
+    """`hardware` is "" for the project's default board. `place` names it."""
 
     folder: Path
     hardware: str
-    place: str
+    place: Place
 
 
 def read(node: yaml.Node, file: Path) -> tuple[Neighbor, ...]:
@@ -42,7 +42,7 @@ def read(node: yaml.Node, file: Path) -> tuple[Neighbor, ...]:
             raise error_at(item, "the test already has this project")
         taken.add(folder.resolve())
         hardware = fields.text(given["hardware"], "hardware") if "hardware" in given else ""
-        found.append(Neighbor(folder, hardware, f"{file}:{item.start_mark.line + 1}"))
+        found.append(Neighbor(folder, hardware, Place(file, line_of(item))))
     return tuple(found)
 
 
@@ -54,13 +54,8 @@ def _is_folder(path: Path) -> bool:
 
 def devices_of(folder: Path) -> tuple[list[Obj], bool]:
     """Another project's valid Devices, numbers and flags, and whether it could be read without an error."""
-    devices: list[Obj] = []
-    with console_findings.collected(UserError) as findings:
-        wanted = project_folder.read(folder, "", PodFlags(), secrets={})
-        devices += wanted.devices
-        with (
-            suppress(UserError),
-            console_findings.on_trial(),
-        ):  # its rules may use the Devices of a third project
-            devices += [obj for obj in wanted.rule_objects() if obj["kind"] == "Device"]
-    return devices, not any(each.is_error for each in findings)
+    wanted = project_folder.collect(folder, "", PodFlags(), secrets={})
+    devices = wanted.devices
+    with suppress(UserError):  # its rules may use the Devices of a third project
+        devices += [obj for obj in wanted.rule_objects() if obj["kind"] == "Device"]
+    return devices, not wanted.findings.error_count

@@ -11,14 +11,14 @@ from urllib.parse import quote
 import yaml
 
 from kube32.client.board import RemoteBoard
-from kube32.console import findings
 from kube32.console.errors import UserError, about_file
+from kube32.console.findings import FIRST_ERROR, Errors, Place
 from kube32.formats.duration import _duration_us
 from kube32.formats.spelling import quoted, suggestion
 from kube32.formats.text_files import TextError
 from kube32.formats.user_files import file_at
 from kube32.formats.yaml_io import fields
-from kube32.formats.yaml_io.nodes import error_at
+from kube32.formats.yaml_io.nodes import error_at, line_of
 from kube32.operations.board import actions
 from kube32.operations.board.inputs import BOOLEANS
 from kube32.project import secrets as project_secrets
@@ -131,10 +131,20 @@ Action = (
 
 @dataclass(frozen=True, slots=True)
 class Step:
-    """`title` is the step's file, line and a summary."""
+    """`summary` is its kind and its main value."""
 
-    title: str
+    summary: str
     action: Action
+    place: Place
+
+    @property
+    def title(self) -> str:
+        """Its name in a report."""
+        return f"{Path(str(self.place)).name} {self.summary}"
+
+    def error(self, problem: str) -> UserError:
+        """For a step that cannot apply."""
+        return self.place.error(f"{self.summary}: {problem}")
 
 
 @dataclass(frozen=True, slots=True)
@@ -158,8 +168,8 @@ class Plan:
         return next((step for step in (*self.setup, *self.steps) if matches(step.action)), None)
 
 
-def read(file: Path, hardware: str = "cardputer") -> Plan:
-    """`hardware` is the default of that field. Raises UserError with the file and line of the first problem."""
+def read(file: Path, hardware: str = "cardputer", errors: Errors = FIRST_ERROR) -> Plan:
+    """`hardware` is the default of that field. It leaves out the faulty steps. Raises UserError."""
     with about_file(file):
         is_missing = not file.exists()
     if is_missing:
@@ -169,18 +179,18 @@ def read(file: Path, hardware: str = "cardputer") -> Plan:
     text = file_at(file).read_yaml(_FILE_BYTES)
     if (root := fields.only(fields.documents(text, file))) is None:
         raise TextError("the file is empty; it needs a list named steps", 1, file)
-    return _plan(root, text, file, hardware)
+    return _plan(root, text, file, hardware, errors)
 
 
-def _plan(root: yaml.Node, text: str, file: Path, hardware: str) -> Plan:
-    given = fields.mapping(root, file.name, _FIELDS)
+def _plan(root: yaml.Node, text: str, file: Path, hardware: str, errors: Errors) -> Plan:
+    given = fields.mapping(root, file.name, _FIELDS, errors=errors)
     if "steps" not in given:
         raise error_at(root, 'the field "steps" is missing')
     return Plan(
         fields.text(given["hardware"], "hardware") if "hardware" in given else hardware,
         fields.number(given["timeout"], "timeout", 0.1, 3600) if "timeout" in given else 30,
-        _steps(given["setup"], "setup", file) if "setup" in given else [],
-        _steps(given["steps"], "steps", file),
+        _steps(given["setup"], "setup", file, errors) if "setup" in given else [],
+        _steps(given["steps"], "steps", file, errors),
         fields.flag(given.get("strict"), "strict", True),
         fields.flag(given.get("worker"), "worker", False),
         _own_secrets(given["secrets"], text) if "secrets" in given else {},
@@ -200,12 +210,12 @@ def _own_secrets(node: yaml.Node, text: str) -> dict[str, str] | None:
     return project_secrets.values_of(node.value, text)
 
 
-def _steps(node: yaml.Node, section: str, file: Path) -> list[Step]:
+def _steps(node: yaml.Node, section: str, file: Path, errors: Errors) -> list[Step]:
     if not isinstance(node, yaml.SequenceNode) or not node.value:
         raise error_at(node, f'{section} must be a non-empty list: start each step with "- "')
     steps = []
     for item in node.value:
-        with findings.tolerated():
+        with errors.tolerated():
             steps.append((item, _step(item, file)))
     names: set[str] = set()
     is_stopped = False
@@ -247,11 +257,11 @@ def _step(node: yaml.Node, file: Path) -> Step:
             advice = f'indent it below {kind}, or start a new step with "- "'
             raise error_at(extra, f"unexpected field {reprlib.repr(name)}: {advice}")
         value = None if fields.is_null(value) and not value.value else value
-    place = f"{file.name}:{node.start_mark.line + 1} {kind}"
+    place = Place(file, line_of(node))
     if kind in _DISRUPTIONS:
         if value is not None:
             raise error_at(value, f"{kind} takes no value")
-        return Step(place, Disruption(kind))
+        return Step(kind, Disruption(kind), place)
     if kind not in _READERS:
         known = (*_READERS, *_DISRUPTIONS)
         raise error_at(node, f"unknown step {quoted(kind)}; {suggestion(kind, known, 'steps')}")
@@ -263,7 +273,7 @@ def _step(node: yaml.Node, file: Path) -> Step:
         raise
     except UserError as error:
         raise error_at(value, str(error)) from None
-    return Step(f"{place} {' '.join(summary.split()):.60}".rstrip(), action)
+    return Step(f"{kind} {' '.join(summary.split()):.60}".rstrip(), action, place)
 
 
 def _request(node: yaml.Node, _: Path) -> tuple[str, Action]:

@@ -7,6 +7,7 @@ from pathlib import Path
 from kube32.boards import catalog
 from kube32.conformance.runner import Result
 from kube32.console.errors import UserError
+from kube32.console.findings import Findings
 from kube32.operations.source_lines import SourceLines
 from kube32.project.build import build_stripped
 from kube32.project.source import Project
@@ -14,9 +15,17 @@ from kube32.testing import plan, run
 
 
 def prepare(
-    folder: Path, board: str, control_plane: str, timeout_s: float | None, results: list[Result]
+    folder: Path,
+    board: str,
+    control_plane: str,
+    timeout_s: float | None,
+    results: list[Result],
+    findings: Findings,
 ) -> Awaitable[None]:
-    """Returns the run, which adds to `results`. At most one of the two boards is given. Raises UserError."""
+    """Returns the run, which adds to `results` and `findings`. At most one of the two boards is given.
+
+    Raises UserError.
+    """
     project, chosen = Project(folder), board or control_plane
     steps = plan.read(folder / plan.FILE, plan.default_board(project))
     steps = replace(steps, timeout_s=timeout_s or steps.timeout_s)
@@ -24,7 +33,7 @@ def prepare(
     neighbors = [
         replace(
             each,
-            hardware=_hardware_of(each.hardware or plan.default_board(Project(each.folder)), each.place),
+            hardware=_hardware_of(each.hardware or plan.default_board(Project(each.folder)), str(each.place)),
         )
         for each in steps.neighbors
     ]
@@ -39,7 +48,9 @@ def prepare(
                 stale.unlink()
     except OSError as error:
         raise UserError(f"{error.filename}: {error.strerror}") from None
-    return run.Run(steps, folder, output, lines, results).everywhere(chosen, hardware, bool(control_plane))
+    return run.Run(steps, folder, output, lines, results, findings).everywhere(
+        chosen, hardware, bool(control_plane)
+    )
 
 
 def _hardware_of(board: str, option: str) -> str:

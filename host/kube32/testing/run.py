@@ -15,16 +15,18 @@ from kube32.client.cluster import Cluster, connected
 from kube32.client.transport import TransportError
 from kube32.conformance.runner import Result
 from kube32.console.errors import UserError
+from kube32.console.findings import Findings
 from kube32.contract.hardware import PARTS
 from kube32.contract.mqtt import WORDS as MQTT
 from kube32.model.objects import name_of
 from kube32.operations.nodes.joining import invite
 from kube32.operations.source_lines import SourceLines
+from kube32.project.wanted import Wanted
 from kube32.testing import outside, screenshots
 from kube32.testing.cluster import NAME, WORKER, TemporaryCluster
 from kube32.testing.plan import FAIL, START, STOP, Disruption, Input, Plan, Wait
 from kube32.testing.steps.runner import Observation, Steps
-from kube32.testing.subject import Subject, _neighbor_nodes, subject_of
+from kube32.testing.subject import Subject, _neighbor_nodes, read, subject_of
 
 SIDES = ("simulator", "firmware")
 _FAILURES = (UserError, ApiError, TransportError, TimeoutError)
@@ -51,12 +53,15 @@ class Run:
     output: Path
     lines: SourceLines
     results: list[Result]
+    findings: Findings = field(default_factory=Findings)
+    _projects: list[Wanted] = field(default_factory=list)
     _seen: dict[str, dict[int, Observation]] = field(default_factory=dict)
     _reported_hosts: set[tuple[str, str]] = field(default_factory=set)
 
     async def everywhere(self, board: str, hardware: str, is_alone: bool = False) -> None:
         """With `is_alone`, the board is its own control plane. Raises UserError if a cluster does not start."""
-        subject = subject_of(self.folder, NAME, self.lines, plan=self.plan)  # fails before a cluster starts
+        self._projects = read(self.folder, self.plan)
+        subject = subject_of(self._projects, NAME, self.lines)  # fails before a cluster starts
         subject.check(self.plan)
         pins = ["--hardware", hardware] if hardware else []
         second = ["--nodes", "2"] if subject.has_code else []
@@ -97,7 +102,9 @@ class Run:
             if side.needs_mock_server:
                 await nodes.serve_mocks()
             await nodes.start()
-            await connected(nodes.target, lambda cluster: self._in(cluster, nodes, side))
+            await connected(
+                replace(nodes.target, findings=self.findings), lambda cluster: self._in(cluster, nodes, side)
+            )
 
     async def _in(self, cluster: Cluster, nodes: TemporaryCluster, side: _Side) -> None:
         cluster = await cluster.checked()
@@ -114,7 +121,7 @@ class Run:
         for name, neighbor in zip(boards, self.plan.neighbors, strict=True):
             pins = ["--hardware", neighbor.hardware] if neighbor.hardware else []
             await nodes.add_worker(cluster.server, (await invite(cluster, name))["token"], *pins, name=name)
-        subject = subject_of(self.folder, node, self.lines, strict=self.plan.strict, plan=self.plan)
+        subject = subject_of(self._projects, node, self.lines, strict=self.plan.strict)
         steps = Steps(
             replace(cluster, namespace=subject.namespace),
             nodes,

@@ -1,12 +1,17 @@
 """Finds the steps of a test that cannot apply to its project. It needs no cluster."""
 
 from collections.abc import Collection, Iterator
+from urllib.parse import urlsplit
 
+from kube32.console.errors import UserError
 from kube32.model.objects import Obj, spec_of
 from kube32.testing.device_steps import Click, Expect, Operate
 from kube32.testing.mock_calls import ExpectedCall
 from kube32.testing.plan import Disruption, Plan, Request, Wait
 from kube32.testing.socket_steps import PeerScript, PeerUse, Send
+from kube32.testing.world import Mock
+
+_MOST_NAMES = 40
 
 
 def problems(
@@ -16,16 +21,22 @@ def problems(
     has_code: bool,
     has_log: bool,
     host_ports: Collection[str] | None = None,
-) -> Iterator[str]:
-    """Each starts with its step's place. `host_ports` is None if they are unknown."""
+) -> Iterator[UserError]:
+    """`host_ports` is None if they are unknown."""
     peers = {step.action.target for step in plan.setup if isinstance(step.action, PeerScript)}
     has_log = has_log or any("python" in spec_of(device) for device in devices.values())
+    mocked = {
+        urlsplit(step.action.url).hostname
+        for step in (*plan.setup, *plan.steps)
+        if isinstance(step.action, Mock)
+    }
+    names = ", ".join(devices) if len(devices) <= _MOST_NAMES else f"{len(devices)} Devices"
     for step in plan.steps:
         action, problem = step.action, ""
         if isinstance(action, Click | Expect | Operate) and action.device:
             spec = spec_of(devices.get(action.device, {}))
             if action.device.partition(".")[0] not in devices:
-                problem = f"unknown Device; the project has {', '.join(devices) or 'none'}"
+                problem = f"unknown Device; the project has {names or 'none'}"
             elif isinstance(action, Click) and not (
                 spec.get("driver") == "button" and "pin" in (spec.get("pins") or {})
             ):
@@ -34,7 +45,7 @@ def problems(
             problem = "this step needs a project with source code"
         elif not has_log and isinstance(action, Wait) and action.kind == "log":
             problem = "the project has no rules, and so no log"
-        elif isinstance(action, ExpectedCall) and not plan.first(action.is_served_by):
+        elif isinstance(action, ExpectedCall) and urlsplit(action.url).hostname not in mocked:
             problem = "the test has no mock for this host; add a mock step before this one"
         elif isinstance(action, PeerScript):
             peers.add(action.target)
@@ -46,4 +57,4 @@ def problems(
                 "or use a request step for the port of its Service"
             )
         if problem:
-            yield f"{step.title}: {problem}"
+            yield step.error(problem)

@@ -1,5 +1,6 @@
 """What a test deploys: a project with everything on one node, and perhaps others on further nodes."""
 
+import copy
 from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import UTC, tzinfo
@@ -16,11 +17,12 @@ from kube32.operations.source_lines import SourceLines
 from kube32.page.objects import name_for as page_name_for
 from kube32.project import device_project, manifests
 from kube32.project import folder as project_folder
+from kube32.project import program as project_program
 from kube32.project.program import Program
 from kube32.project.wanted import Wanted
 from kube32.testing import host_ports as testing_host_ports
 from kube32.testing import step_checks
-from kube32.testing.cluster import WORKER
+from kube32.testing.cluster import NAME, WORKER
 from kube32.testing.plan import Plan
 
 
@@ -47,10 +49,10 @@ class Subject:
 
     def check(self, plan: Plan) -> None:
         """Raises UserError for the first step that cannot apply."""
-        for problem in step_checks.problems(
+        for error in step_checks.problems(
             plan, self.devices, has_code=self.has_code, has_log=bool(self.name), host_ports=self._host_ports
         ):
-            raise UserError(problem)
+            raise error
 
 
 def _neighbor_nodes(plan: Plan | None) -> list[str]:
@@ -58,22 +60,29 @@ def _neighbor_nodes(plan: Plan | None) -> list[str]:
     return [f"{WORKER}-{number}" for number, _ in enumerate(plan.neighbors if plan else (), 2)]
 
 
-def subject_of(
-    folder: Path, node: str, lines: SourceLines, *, strict: bool = False, plan: Plan | None = None
-) -> Subject:
-    """The project in a folder, with everything on `node`, and the plan's other projects. Raises UserError."""
+def read(folder: Path, plan: Plan | None = None) -> list[Wanted]:
+    """The plan's other projects, and then the one in the folder. Raises UserError."""
     secrets = plan.secrets if plan else {}
-    wanted = _read(folder, node, secrets)
-    projects = [wanted]
+    projects = [project_folder.read(folder, "", manifests.PodFlags(node=NAME), secrets=secrets)]
     for neighbor, board in zip(plan.neighbors if plan else (), _neighbor_nodes(plan), strict=True):
-        other = _read(neighbor.folder, board, secrets)
+        other = project_folder.read(neighbor.folder, "", manifests.PodFlags(node=board), secrets=secrets)
         if any(other.project == each.project for each in projects):
-            raise UserError(f"{neighbor.place}: the test already has a project named {other.project}")
+            raise neighbor.place.error(f"the test already has a project named {other.project}")
         if other.rules and planning._rules_name(other) in map(planning._rules_name, projects):
             raise UserError(
                 "another project's rules have the same name; set 'name' in the file", file=other.rules
             )
         projects.insert(-1, other)
+    return projects
+
+
+def subject_of(read: Sequence[Wanted], node: str, lines: SourceLines, *, strict: bool = False) -> Subject:
+    """A copy of the projects that were `read`, with everything of the last one on `node`. Raises UserError."""
+    projects = copy.deepcopy(list(read))
+    wanted = projects[-1]
+    _move(wanted, node)
+    for project in projects:
+        _close_ports(project)
     host_ports = {project.node: _move_host_ports(project) for project in projects}
     ordered = _in_order(projects)
     warnings: list[str] = []
@@ -85,7 +94,9 @@ def subject_of(
             if not declared and await cluster.client.find("Namespace", space) is None:
                 await cluster.client.create("Namespace", {"metadata": {"name": space}})
             has_program = project.program is not None
-            options = Options(plugs_parts=has_program, strict=strict, warn_of_limit=warnings.append)
+            options = Options(
+                plugs_parts=has_program, strict=strict, warn_of_limit=lambda each: warnings.append(str(each))
+            )
             home = replace(cluster, namespace=space)
             await workflow.run(home, project, options, quiet=True, translate=lines.translate)
 
@@ -118,15 +129,25 @@ def subject_of(
     )
 
 
-def _read(folder: Path, node: str, secrets: dict[str, str] | None) -> Wanted:
-    wanted = project_folder.read(folder, "", manifests.PodFlags(node=node), secrets=secrets)
+def _move(wanted: Wanted, node: str) -> None:
+    """Gives the result of reading the project with another --node."""
+    wanted.node = node
+    for entry in wanted.entries:
+        device_project.bind(entry.device, node)
+    if wanted.page:
+        wanted.page.node = node
+    if (program := wanted.program) and program.flags.node != node:
+        program.flags = replace(program.flags, node=node)
+        project_program.fill(program)
+
+
+def _close_ports(wanted: Wanted) -> None:
     if wanted.program:
         wanted.closed_ports = {short_title(obj): node_ports_of(obj) for obj in wanted.program.objects}
-        _isolate(wanted.program, node)
+        _isolate(wanted.program, wanted.node)
     if wanted.page:  # it takes its share of the board, but needs neither a port nor secrets.yaml
         wanted.closed_ports[f"service/{page_name_for(wanted.project)}"] = int(wanted.page.port is not None)
         wanted.page.port, wanted.page.is_public = None, True
-    return wanted
 
 
 def _move_host_ports(wanted: Wanted) -> dict[str, int]:

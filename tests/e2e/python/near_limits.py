@@ -5,12 +5,14 @@ import io
 import json
 import random
 from contextlib import redirect_stderr, redirect_stdout
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from kube32.boards import limits as boards_limits
+from kube32.cli.report import show_one
 from kube32.client.api import ApiError
 from kube32.client.cluster import Target, connected
 from kube32.console.errors import UserError
+from kube32.console.findings import Findings
 from kube32.contract.devices import NO_READING
 from kube32.deploy import removal, workflow
 from kube32.deploy.plan import Options
@@ -221,9 +223,14 @@ class Site:
 
     def trial(self, case):
         wanted, printed, log = self.read(case), io.StringIO(), ""
+        shown = Findings(show=show_one)
         with redirect_stderr(printed):
             try:
-                self.run(lambda cluster: workflow.run(cluster, wanted, Options(), quiet=True))
+                self.run(
+                    lambda cluster: workflow.run(
+                        replace(cluster, findings=shown), wanted, Options(), quiet=True
+                    )
+                )
                 failure, log = self._probe(case)
             except (UserError, ApiError) as error:
                 failure = f"{error} {printed.getvalue()}"

@@ -18,7 +18,7 @@ from tests.e2e.python.cluster import pod_of, write
 from tests.e2e.python.near_limits import Case, Site
 from tests.e2e.support import cardputer
 from tests.patience import PATIENCE_S
-from tests.support.checking import run
+from tests.support.checking import run, texts
 
 GROWS = '(func (export "k32_tick") (param i32) (result i32) (drop (memory.grow (i32.const 1))) (i32.const 0))'
 FILES = {"main.py": "import kube32\nopen('log.txt', 'a')"}
@@ -55,13 +55,13 @@ def read(folder, files, **flags):
     ],
 )
 def test_a_project_is_checked_without_a_cluster(tmp_path, board, files, expected):
-    found = fit_board.check(read(tmp_path / "app", files), board).problems
+    found = texts(fit_board.check(read(tmp_path / "app", files), board).problems)
     assert len(found) == len(expected) and all(map(str.__contains__, found, expected)), found
 
 
 def test_a_worker_has_more_memory_and_fewer_pods(tmp_path):
     wanted = read(tmp_path / "app", devices(17, memory="32Ki"))
-    (problem,) = fit_board.check(wanted, "devkit", is_worker=True).problems
+    (problem,) = texts(fit_board.check(wanted, "devkit", is_worker=True).problems)
     assert "a real devkit runs at most 16 pods" in problem
     with pytest.raises(UserError, match='unknown board "attic"'):
         fit_board.check(wanted, "attic")
@@ -72,7 +72,7 @@ def test_a_module_is_checked_too(tmp_path):
     parts = f'(memory 2) (table 1025 funcref) {GROWS} (data "{"x" * (256 << 10)}")'
     file.write_bytes(wasmtime.wat2wasm(f"(module {parts})"))
     wanted = project_folder.read(file, "", PodFlags())
-    size, table, memory = fit_board.check(wanted, "cardputer").problems
+    size, table, memory = texts(fit_board.check(wanted, "cardputer").problems)
     assert "at most 262144 bytes" in size and "1024 elements" in table and "--memory 128Ki" in memory
     assert fit_board.check(wanted, "devkit").problems == []
 

@@ -22,6 +22,7 @@ from tests.conftest import SimCluster
 from tests.e2e.python.cluster import ask, pod_of, write
 from tests.e2e.support import cardputer
 from tests.e2e.support.devkit import Devkit, devkit_program
+from tests.support.checking import texts
 from tests.unit.python.large_program import WIDGET_BYTES, large_project
 from tests.unit.python.project_rig import App
 
@@ -99,14 +100,14 @@ def test_the_stated_limit_is_where_the_warning_starts(tmp_path):
     widgets = LARGE * heap_limits.most_code_bytes(whole, 128 << 10) // whole.code_bytes
     fitting, larger = (read(large_project(tmp_path / f"app{n}", n)) for n in (widgets - 5, widgets + 5))
     assert fit_board.check(fitting, "cardputer").problems == []
-    assert any(map(CARDPUTER_LIMIT.search, fit_board.check(larger, "cardputer").problems))
+    assert any(map(CARDPUTER_LIMIT.search, texts(fit_board.check(larger, "cardputer").problems)))
 
 
 def test_a_program_that_a_small_board_cannot_store_is_refused(tmp_path):
     folder = Path(with_unused_data(tmp_path / "app", 300 << 10))
     wanted = project_folder.read(folder, "", PodFlags(memory="64Ki", node="card"))
     refusal = r"takes \d+ bytes, compiled and packed .* stores at most 262144"
-    (problem,) = fit_board.check(wanted, "cardputer").problems
+    (problem,) = texts(fit_board.check(wanted, "cardputer").problems)
     assert re.search(refusal, problem)
     assert "0 errors" in SimCluster(tmp_path).cli("check", str(folder))
 

@@ -201,7 +201,7 @@ def test_deploy_warns_when_the_firmware_could_not_save_the_pods(tmp_path):
             )
         assert outcome(640) == ([], 400)
         (warning,), status = outcome(704)
-        assert status == 507 and "deployment/app (720Ki)" in warning
+        assert status == 507 and "deployment/app (720Ki)" in warning.message
 
         # The runtime stays installed, so a later project needs no flash for a second copy.
         site.remove("app")

@@ -3,8 +3,7 @@
 import subprocess
 
 from kube32.operations.source_lines import SourceLines
-from kube32.testing import outside, plan
-from kube32.testing.subject import subject_of
+from kube32.testing import outside, plan, subject
 from tests.conftest import BIN
 from tests.patience import PATIENCE_S
 from tests.support.checking import write
@@ -57,5 +56,5 @@ steps:
 def test_a_project_with_sockets_needs_the_mock_server(tmp_path):
     folder = write(tmp_path / "app", FILES | {"test.yaml": "steps: [restart]"})
     steps = plan.read(folder / "test.yaml")
-    projects = subject_of(folder, "board", SourceLines(), plan=steps)._projects
+    projects = subject.subject_of(subject.read(folder, steps), "board", SourceLines())._projects
     assert outside.needs_mocks(steps, projects)

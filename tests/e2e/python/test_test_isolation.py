@@ -9,6 +9,7 @@ import pytest
 from kube32.console.errors import UserError
 from kube32.operations.source_lines import SourceLines
 from kube32.testing import plan
+from kube32.testing.subject import read as read_projects
 from kube32.testing.subject import subject_of
 from tests.conftest import BIN, ROOT, node_program
 from tests.e2e.support.egress_mock import GUARDED, OPEN, serving
@@ -58,7 +59,7 @@ def server():
 
 def subject(folder, files):
     steps = plan.read(write(folder, files) / "test.yaml")
-    return steps, subject_of(folder, "board", SourceLines(), plan=steps)
+    return steps, subject_of(read_projects(folder, steps), "board", SourceLines())
 
 
 def test_the_secrets_of_a_test_replace_the_real_ones_and_an_unmocked_call_fails_it(tmp_path, server):

@@ -3,6 +3,7 @@
 import pytest
 from tests.support.checking import assert_marked, findings, run, write
 
+from kube32.console.findings import FIRST_ERROR
 from kube32.project import folder as project_folder
 from kube32.project.manifests import PodFlags
 
@@ -39,7 +40,7 @@ def test_topics_that_the_user_lists_end_the_warning(tmp_path):
     folder = write(tmp_path, {"main.py": PROGRAM, "pod.yaml": manifest})
     assert [each["line"] for each in findings(folder)] == [7]
     program = project_folder.read(folder, "", PodFlags(topics="x")).program
-    assert not program.script.warnings(program)
+    assert not program.script.warnings(program, FIRST_ERROR)
 
 
 @pytest.mark.parametrize(("inputs", "lines"), [("", [3]), (", inputs: [air]", [])])

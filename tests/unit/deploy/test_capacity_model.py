@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 from tests.e2e.python.cluster import write
-from tests.support.checking import run
+from tests.support.checking import run, texts
 
 from kube32.boards.capacity import offers, resources
 from kube32.boards.capacity.fit import fit
@@ -73,7 +73,7 @@ FREQUENCIES = [on_pins("light", 1, n, config={"frequency-hz": 100 * n})[0] for n
     ],
 )
 def test_the_peripherals_of_built_in_drivers_are_counted(tmp_path, devices, expected):
-    problems = verdict(tmp_path, listed(*devices)).problems
+    problems = texts(verdict(tmp_path, listed(*devices)).problems)
     assert len(problems) == bool(expected) and expected in "".join(problems), problems
 
 
@@ -87,7 +87,7 @@ def test_the_peripherals_of_built_in_drivers_are_counted(tmp_path, devices, expe
 )
 def test_the_pwm_outputs_of_a_program_are_counted(tmp_path, code, expected):
     files = listed(*on_pins("light", 7)) | {"main.py": f"from machine import PWM, Pin\n{code}"}
-    problems = verdict(tmp_path, files).problems
+    problems = texts(verdict(tmp_path, files).problems)
     assert len(problems) == bool(expected) and expected in "".join(problems), problems
 
 
@@ -130,7 +130,7 @@ def test_a_shortage_has_the_amount_that_must_be_freed(tmp_path):
     def problems(kib):
         files = listed({"driver": "relays.py"}, {"driver": "chip-temp", "memory": f"{kib}Ki"})
         files |= {"relays.py": RELAYS, "main.py": "import kube32\nkube32.route('/')(lambda request: 1)"}
-        return verdict(tmp_path, files, "cardputer").problems
+        return texts(verdict(tmp_path, files, "cardputer").problems)
 
     (problem,) = problems(60)
     assert "the largest users are device/d1 (66Ki), device/d0" in problem and "--memory" not in problem
@@ -141,7 +141,7 @@ def test_a_shortage_has_the_amount_that_must_be_freed(tmp_path):
 def test_a_limit_is_advised_only_if_it_frees_enough(tmp_path):
     def problems(count, memory):
         files = listed(*[{"driver": "chip-temp", "memory": "40Ki"}] * count) | {"main.py": LOGGER}
-        return verdict(tmp_path, files, "cardputer", memory=memory).problems
+        return texts(verdict(tmp_path, files, "cardputer", memory=memory).problems)
 
     (advised,) = re.findall(r"can run with --memory (\w+)", problems(1, "128Ki")[0])
     assert problems(1, advised) == []
@@ -151,7 +151,7 @@ def test_a_limit_is_advised_only_if_it_frees_enough(tmp_path):
 def test_saved_state_that_exceeds_the_flash_is_a_problem(tmp_path):
     files = {"main.py": "import kube32"}
     assert verdict(tmp_path, files, "devkit-octal", memory="1024Ki").problems == []
-    (problem,) = verdict(tmp_path, files, "devkit-octal", memory="2048Ki").problems
+    (problem,) = texts(verdict(tmp_path, files, "devkit-octal", memory="2048Ki").problems)
     assert "mostly for deployment/app (2064Ki), the Python runtime" in problem and "--restart" in problem
     with_pin = {"main.py": "from machine import Pin\nPin(4, Pin.OUT)"}  # it restarts instead
     assert verdict(tmp_path, with_pin, "devkit-octal", memory="2048Ki").problems == []
@@ -163,7 +163,7 @@ def test_the_pod_of_a_daemon_set_is_counted(tmp_path):
     spec = {"selector": {"matchLabels": labels}, "template": template}
     manifest = {"apiVersion": "apps/v1", "kind": "DaemonSet", "metadata": {"name": "a"}, "spec": spec}
     files = {"main.py": "import kube32", "pod.yaml": json.dumps(manifest)}
-    (problem,) = verdict(tmp_path, files, "cardputer", memory="192Ki").problems
+    (problem,) = texts(verdict(tmp_path, files, "cardputer", memory="192Ki").problems)
     assert "the largest users are daemonset/a" in problem
 
 
@@ -175,13 +175,13 @@ def test_check_needs_no_board_to_refuse_a_page_with_too_many_devices(tmp_path):
 @pytest.mark.parametrize("board", ["devkit", "cardputer"])
 def test_https_calls_need_no_root_certificate(tmp_path, board):
     found = verdict(tmp_path, {"main.py": "import requests\nrequests.get('https://example.com/')"}, board)
-    assert (found.problems, any("root certificate" in line for line in found.table)) == ([], False)
+    assert (texts(found.problems), any("root certificate" in line for line in found.table)) == ([], False)
 
 
 def test_a_shortage_of_memory_has_the_figures_of_the_table(tmp_path):
     files = listed(*on_pins("switch", 3, memory="30Ki")) | {"main.py": LOGGER}
     found = verdict(tmp_path, files, "cardputer")
-    (problem,) = [each for each in found.problems if "bytes of memory" in each]
+    (problem,) = [each for each in texts(found.problems) if "bytes of memory" in each]
     used, offered, largest = re.search(r"memory +(\d+)Ki +(\d+)Ki  (.*?\))", "\n".join(found.table)).groups()
     assert largest in problem and f"lacks {(int(used) - int(offered)) * 1024} bytes" in problem
 

@@ -8,6 +8,7 @@ import textwrap
 import pytest
 
 from kube32.console.errors import UserError
+from kube32.console.findings import FIRST_ERROR
 from kube32.contract import NAMES
 from kube32.project import device_project
 from kube32.project.manifests import PodFlags
@@ -73,7 +74,7 @@ def test_permissions_follow_the_code(project):
 def test_an_earlier_option_gives_the_same_wiring_as_a_new_one(project):
     folder = project("import machine, os\nmachine.I2C(0, os.getenv('A'), os.getenv('B'))")
     plan = pods.planned(folder, "", PodFlags())
-    assert "grant it with --hardware gpio-N" in plan.script.warnings(plan)[0]
+    assert "grant it with --hardware gpio-N" in plan.script.warnings(plan, FIRST_ERROR)[0].message
     plan.flags = PodFlags(hardware="i2c-bus-0")
     plan.script.fill(plan)
     assert plan.main == pods.planned(folder, "", plan.flags).main

@@ -1,8 +1,11 @@
 """Owners, deletions and capacity, decided without a cluster."""
 
+from pathlib import Path
+
 import pytest
 
 from kube32.console.errors import UserError
+from kube32.console.findings import Place
 from kube32.deploy import deletions, owners, placement, workloads
 from kube32.deploy.change import Change
 from kube32.deploy.fit import capacity
@@ -41,7 +44,7 @@ def test_only_an_unchanged_object_is_shared(kind, before, changes, force, after)
     claim(manifest, stored, "a", force=force)
     plan = Plan("a", Inventory("default", {}, {}, {}, {}, [stored]))
     if kind == "Device":
-        plan.steps.append(Step(manifest, "devices.yaml:1", stored, manifest, ""))
+        plan.steps.append(Step(manifest, Place(Path("devices.yaml"), 1), stored, manifest, ""))
     else:
         plan.changes.append(Change(manifest, stored, manifest, []))
 
@@ -94,7 +97,7 @@ def test_a_deletion_names_the_driver_of_another_project_that_reads_the_device():
     plan = Plan("a", Inventory("default", devices, {}, {}, {}))
     deletions.add(plan, "", prune=True)
     deletions.warn(plan)
-    assert plan.warnings == ["device/dew reads the Device air, and will fail without it"]
+    assert list(map(str, plan.findings)) == ["device/dew reads the Device air, and will fail without it"]
 
 
 def deployment(kib, image="new", **spec):
@@ -131,12 +134,12 @@ def test_a_program_counts_with_the_devices(free, slots, old, new, driver, node, 
     plan = Plan("a", Inventory("default", {}, {}, pods, {"board": board}), changes=[change])
     if driver:
         device = made("Device", "part", driver="own", image="own", memory=f"{driver}Ki", nodeName="board")
-        plan.steps.append(Step(device, "devices.yaml:1", {}, device, "board"))
+        plan.steps.append(Step(device, Place(Path("devices.yaml"), 1), {}, device, "board"))
     held = {"default/old": (old + 1) << 10} if old else {}
     try:
         capacity._fit(plan, {"board": {"freeBytes": free << 10, "podOverheadBytes": 1024, "pods": held}})
         found = {
-            "waits": plan.warnings,
+            "waits": list(plan.findings),
             "stops first": change.stops_first,
             "recreates": "strategy" in manifest["spec"],
         }
@@ -176,7 +179,7 @@ def test_a_crashed_pod_keeps_its_memory(own, free, recreates, warns):
     plan = Plan("a", Inventory("default", {}, {}, pods, {"board": board}), changes=[change])
     held = {"default/crashed": 0, "default/waiting": 0, "default/running": 65 << 10}
     capacity._fit(plan, {"board": {"freeBytes": free << 10, "podOverheadBytes": 1024, "pods": held}})
-    assert ("strategy" in manifest["spec"], bool(plan.warnings)) == (recreates, warns)
+    assert ("strategy" in manifest["spec"], bool(list(plan.findings))) == (recreates, warns)
     assert change.replaces_pods
 
 

@@ -5,6 +5,7 @@ from types import SimpleNamespace
 import pytest
 
 from kube32.client import saved_states
+from kube32.console.findings import Findings
 from kube32.deploy import saved_state
 from kube32.deploy.inventory import Inventory
 from kube32.model.state_records import StateRecord
@@ -46,7 +47,7 @@ async def test_the_newest_copy_wins(monkeypatch, history, value, warning):
 
     monkeypatch.setattr(saved_states, "read", read)
     monkeypatch.setattr(saved_states, "write", write)
-    cluster = SimpleNamespace(client=SimpleNamespace(patch=patch))
+    cluster = SimpleNamespace(client=SimpleNamespace(patch=patch), findings=Findings())
     for step in history.split():
         if step.isdecimal():
             copies[node] = StateRecord(
@@ -63,4 +64,4 @@ async def test_the_newest_copy_wins(monkeypatch, history, value, warning):
         await saved_state.hand_over(cluster, found, device, planned)
         node = target
     assert copies[node].value == value.encode()
-    assert [warning in each for each in planned.warnings] == ([True] if warning else [])
+    assert [warning in each.message for each in planned.findings] == ([True] if warning else [])

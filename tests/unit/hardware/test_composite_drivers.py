@@ -107,7 +107,7 @@ def test_an_own_driver_of_0_4_0_is_not_affected_by_a_built_in_one_of_its_name(na
 def test_deploy_names_a_device_that_they_need_and_that_does_not_exist():
     cover = {"spec": {"driver": "cover", "config": {"opener": "openr"}}}
     room = {"spec": {"driver": "thermostat", "config": {"target": "{goal.value}", "output": "{opener.on}"}}}
-    assert [problem for device in (cover, room) for problem in missing_peers(device, ["opener"])] == [
+    assert [problem for device in (cover, room) for _, problem in missing_peers(device, ["opener"])] == [
         "opener: unknown Device 'openr'; did you mean 'opener'?",
         "target: unknown Device 'goal'; choose from opener",
     ]
@@ -165,7 +165,12 @@ def test_a_cover_pulses_and_follows_a_named_output():
 )
 def test_deploy_checks_an_opener_that_is_a_named_output(opener, problem):
     devices = [*DEVICES, device("own", "own", **{"door.max-on-s": 0.1})]
-    assert problem in next(peer_checks.problems(device("garage", "cover", opener=opener), devices, None))
+    assert (
+        problem
+        in next(
+            peer_checks.problems(device("garage", "cover", opener=opener), peer_checks.Peers(devices), None)
+        )[1]
+    )
 
 
 def test_deploy_checks_a_reference_to_an_own_driver_once_that_runs():
@@ -186,7 +191,11 @@ def test_deploy_checks_what_they_refer_to():
     door = device("garage", "cover", opener="gate", **{"pulse-ms": 600})
     devices = [*DEVICES, device("goal", "number", min=40, max=70)]
     rules = compiled("rules: [{while: air.temperature_c < goal, then: heater on}]", devices).rule_set
-    found = [text for each in (room, door) for text in peer_checks.problems(each, devices, rules)]
+    found = [
+        text
+        for each in (room, door)
+        for _, text in peer_checks.problems(each, peer_checks.Peers(devices), rules)
+    ]
     wanted = (
         "mean 'temperature_c'",
         "add min: 40, max: 70, step: 1",

@@ -7,6 +7,7 @@ import pytest
 from kube32.client.api import ApiError
 from kube32.client.devices import RemoteDevice
 from kube32.console.errors import UserError
+from kube32.console.findings import Findings
 from kube32.operations import driver_start, rollout
 
 DEVICE = {"metadata": {"name": "part", "generation": 1}, "spec": {"python": "code"}}
@@ -28,7 +29,7 @@ DEVICE = {"metadata": {"name": "part", "generation": 1}, "spec": {"python": "cod
         ("x" * 11, False, "not responding"),
     ],
 )
-async def test_a_ready_pod_is_not_enough(monkeypatch, capsys, states, was_running, outcome):
+async def test_a_ready_pod_is_not_enough(monkeypatch, states, was_running, outcome):
     """Each letter lasts 0.5 s. The pod is Ready until C, which is the crash back-off.
 
     The description is declared (d), declared after a restart (r), empty (e), forbidden (f) or unavailable (x).
@@ -55,10 +56,10 @@ async def test_a_ready_pod_is_not_enough(monkeypatch, capsys, states, was_runnin
     monkeypatch.setattr(driver_start, "time", SimpleNamespace(monotonic=lambda: now / 2))
     monkeypatch.setattr(rollout, "_POLL_S", 0)
     monkeypatch.setattr(RemoteDevice, "description", description)
-    cluster = SimpleNamespace(found=found, client=None)
+    cluster = SimpleNamespace(found=found, client=None, findings=Findings())
     try:
         await rollout.wait_for_driver(cluster, DEVICE, was_running=was_running)
-        said = capsys.readouterr().err
+        said = " ".join(map(str, cluster.findings))
     except UserError as error:
         said = str(error)
     assert now == len(states) - 1

@@ -92,7 +92,7 @@ def test_the_description_and_the_history_have_only_what_is_shown(page):
     assert "air.temperature_c > 30" in served
     assert [series["reading"] for series in rig.history().legend["series"]] == ["temperature_c"]
     assert "http://safe/" not in dict(rig.calls)
-    assert "safe.on is not recorded" in page.series()[1][0]
+    assert "safe.on is not recorded" in page.series()[1][0].message
 
 
 @pytest.mark.parametrize(

@@ -82,7 +82,7 @@ def test_the_history_prefers_measurements_unless_the_file_chooses(read):
     assert recorded(read("{history: []}")) == ([], [])
     assert recorded(read("{history: [setpoint, heater.on, heater]}")) == (["setpoint.value", "heater.on"], [])
     _, (warning,) = recorded(read("{history: [room4, room5, room6, room7, heater]}", more=more))
-    assert warning.endswith("so not heater.on")
+    assert warning.message.endswith("so not heater.on")
 
 
 def test_the_manifests_refer_to_the_password_and_select_only_the_rules(read):

@@ -55,7 +55,7 @@ def test_main_py_is_the_program_unless_the_project_has_none(tmp_path, main, sett
 )
 def test_a_file_that_is_not_deployed_is_named(tmp_path, name, text, cause):
     done = dry_run(tmp_path, {"devices.yaml": DEVICES, name: text})
-    assert done.exit_code == 0 and f"{name} is left out" in done.stderr and cause in done.stderr
+    assert done.exit_code == 0 and f"{name}: it is left out" in done.stderr and cause in done.stderr
 
 
 @pytest.mark.parametrize("line", ["program: app.py", "program: main.py", "programNode: desk"])

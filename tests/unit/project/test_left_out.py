@@ -4,6 +4,7 @@ import re
 
 import pytest
 from tests.e2e.python.cluster import write
+from tests.support.checking import texts
 
 from kube32.project import folder as project_folder
 from kube32.project.manifests import PodFlags
@@ -28,7 +29,11 @@ def read(folder, files):
 )
 def test_each_file_is_either_packed_or_named(tmp_path, files, left_out):
     wanted = read(tmp_path / "app", files)
-    named = [name for note in wanted.notes for name in re.findall(r"\w+\.py", note.partition("left out")[0])]
+    named = [
+        name
+        for note in texts(wanted.findings)
+        for name in re.findall(r"\w+\.py", note.partition("left out")[0])
+    ]
     assert sorted(named) == left_out
     assert len(wanted.program.script.program.modules) == len({"main.py", *files}) - len(left_out)
 

@@ -41,10 +41,10 @@ def deploy(tmp_path):
     (tmp_path / "build").mkdir()
     shutil.copy(COUNTER, tmp_path / "build/hello.wasm")
 
-    def run(text, encoding="utf-8"):
+    def run(text, encoding="utf-8", options=()):
         (tmp_path / "pod.yaml").write_text(text, encoding, newline="\r\n")
         flags = ["--dry-run", "-o", "json", "--memory", "1Mi", "--port", "81", "--env", "A=b"]
-        return CliRunner().invoke(app, ["deploy", str(tmp_path), *flags], catch_exceptions=False)
+        return CliRunner().invoke(app, ["deploy", str(tmp_path), *flags, *options], catch_exceptions=False)
 
     return run
 
@@ -88,4 +88,7 @@ def test_no_wrong_type_ends_in_a_traceback(deploy, wrong):
 @pytest.mark.parametrize("text", ["", "# nothing yet\n", "---\n"])
 def test_an_empty_manifest_is_not_ignored_silently(deploy, tmp_path, text):
     shutil.copy(COUNTER, tmp_path / f"build/{tmp_path.name}.wasm")
-    assert "pod.yaml defines no objects, so only the module is deployed" in deploy(text).stderr
+    done = deploy(text, options=["--name", "hello"])
+    assert (
+        done.exit_code == 0 and "pod.yaml defines no objects, so only the module is deployed" in done.stderr
+    )

@@ -4,7 +4,7 @@ import re
 
 import pytest
 from tests.e2e.python.cluster import write
-from tests.support.checking import assert_marked, findings, run
+from tests.support.checking import assert_marked, findings, run, texts
 from tests.unit.python.packed_rig import start
 
 from kube32.console.errors import UserError
@@ -55,13 +55,17 @@ def test_the_projects_of_the_readme_and_of_new_have_the_same_settings(tmp_path):
 def test_new_writes_no_defaults(tmp_path, language, template):
     new_project(tmp_path / "app", language, template)
     assert not [file for file in tmp_path.glob("app/*.yaml") if "defaults:" in file.read_text()]
-    assert project_folder.read(tmp_path / "app", "", PodFlags()).notes == []
+    assert texts(project_folder.read(tmp_path / "app", "", PodFlags()).findings) == []
 
 
 def test_the_line_that_new_wrote_changes_nothing_and_check_says_so(tmp_path):
     without = read(tmp_path, {"main.py": "import requests"})
     with_line = read(tmp_path, {"main.py": "import requests", "devices.yaml": "defaults: 0.8.0"})
-    assert (with_line.project, with_line.objects, with_line.notes) == (without.project, without.objects, [])
+    assert (with_line.project, with_line.objects, texts(with_line.findings)) == (
+        without.project,
+        without.objects,
+        [],
+    )
     [finding] = findings(tmp_path / "app")
     assert (finding["line"], finding["severity"]) == (1, "note")
     assert finding["message"] == "defaults has no effect, so you can remove it"
@@ -106,13 +110,13 @@ def test_main_py_is_the_program_beside_devices_unless_the_files_say_otherwise(tm
     write(tmp_path, {"devices.yaml": LAMP} | files)
     wanted = project_folder.read(tmp_path, "", PodFlags())
     assert (wanted.program and wanted.program.script.program.file.name) == first
-    assert not [note for note in wanted.notes if "left out" in note]
+    assert not [note for note in texts(wanted.findings) if "left out" in note]
 
 
 @pytest.mark.parametrize("boot", ["import socket", "import esp", "from machine import *"])
 def test_boot_py_runs_first_whatever_it_imports(tmp_path, boot):
     wanted = read(tmp_path, {"boot.py": f"{boot}\nprint('boot')", "main.py": "print('main')"})
-    assert (start(wanted).log, wanted.notes) == (["boot", "main"], [])
+    assert (start(wanted).log, texts(wanted.findings)) == (["boot", "main"], [])
 
 
 def test_a_faulty_boot_py_is_refused(tmp_path):
@@ -134,7 +138,7 @@ def test_the_time_zone_of_either_file_is_that_of_the_whole_project(tmp_path, fil
     files = {"devices.yaml": LAMP, "rules.yaml": "rules: [{when: at 07:00, then: lamp on}]\n"}
     files[file] += "timezone: Asia/Tokyo\n"
     wanted = read(tmp_path, files | {"main.py": "import time\nprint(time.localtime(1800000000)[3])"})
-    assert (start(wanted).log, wanted.notes) == (["17"], [])
+    assert (start(wanted).log, texts(wanted.findings)) == (["17"], [])
     zones = [obj["metadata"]["annotations"][NAMES.ann_timezone] for obj in wanted.objects]
     assert zones == ["Asia/Tokyo"] * 2
 

@@ -1,5 +1,6 @@
 """Runs a project's packed program with sockets, and inspects its pod."""
 
+from tests.support.checking import texts
 from tests.unit.python.socket_rig import SocketPod
 
 from kube32.project.manifests import pod_of
@@ -22,4 +23,4 @@ def pod_text(wanted):
 
 
 def notes(wanted):
-    return "\n".join(wanted.notes)
+    return "\n".join(texts(wanted.findings))

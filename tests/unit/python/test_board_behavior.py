@@ -5,6 +5,7 @@ import textwrap
 from urllib.parse import urldefrag, urljoin
 
 import pytest
+from tests.support.checking import texts
 from tests.unit.python.packed_rig import notes, pod_text, start
 from tests.unit.python.project_rig import App, project
 from tests.unit.python.rig import http_server
@@ -110,7 +111,7 @@ def test_umqtt_verifies_its_broker_unless_it_gets_cert_none(read, options, expec
 def test_the_clusters_broker_is_a_choice(read):
     chosen = read(MQTT % "simple", "broker: cluster")
     assert ("mqtt-publish" in pod_text(chosen), "broker.example" in pod_text(chosen)) == (True, False)
-    assert chosen.notes == []
+    assert texts(chosen.findings) == []
     assert start(read(MQTT % "simple", "broker: program"), greeting=[CONNACK]).peers[0].sent
 
 
@@ -272,7 +273,7 @@ def test_setting_the_rtc_moves_the_programs_clock(read, zone, hour):
     """
     wanted = read(main, zone)
     assert start(wanted).log == [f"(2030, 2, 3, 6, 4, 5, 6, 100000) (2030, 2, 3, {hour}) 1896321906"]
-    assert wanted.notes == []
+    assert texts(wanted.findings) == []
 
 
 @pytest.mark.parametrize("module", ["hashlib", "uhashlib"])
@@ -288,7 +289,7 @@ def test_sha1_agrees_with_cpython(read, module):
     """
     wanted = read(main)
     expected = [hashlib.sha1(b"a" + bytes(range(size))).hexdigest() for size in sizes]
-    assert (start(wanted).log, wanted.notes) == ([*expected, hashlib.sha256(b"a").hexdigest()], [])
+    assert (start(wanted).log, texts(wanted.findings)) == ([*expected, hashlib.sha256(b"a").hexdigest()], [])
 
 
 VIPER = """
@@ -323,7 +324,7 @@ VIPER = """
 def test_viper_runs_with_its_casts_and_wraps_at_32_bits(read):
     wanted = read(VIPER)
     first, *traceback = start(wanted).log
-    assert (first, wanted.notes) == ("3214735720 0 00f0f00f (2, 8, -8, 2147483647, -1)", [])
+    assert (first, texts(wanted.findings)) == ("3214735720 0 00f0f00f (2, 8, -8, 2147483647, -1)", [])
     assert '  File "main.py", line 15, in fill' in traceback
     assert traceback[-1] == "NotImplementedError: a pod cannot reach the chip's registers"
 
@@ -374,7 +375,7 @@ def test_a_listener_has_sockets_for_a_second_client(read):
 
 def test_a_header_that_the_service_drops_is_named(read):
     assert "main.py:6: a Service drops the header Authorization" in notes(read(SERVER, ""))
-    assert read(SERVER, "listen: [80]").notes == []
+    assert texts(read(SERVER, "listen: [80]").findings) == []
 
 
 @pytest.mark.parametrize(

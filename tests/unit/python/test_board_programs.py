@@ -32,7 +32,7 @@ def test_machine_code_fails_only_when_it_is_called(build, emitter):
     built = build(
         f"class A:\n @staticmethod\n @micropython.{emitter} # fast\n def f(\n  r0):\n  nop()\nprint(1)\nA.f(2)"
     )
-    assert "main.py:4: a call of f will fail" in built.warnings[0]
+    assert "main.py:4: a call of f will fail" in str(built.warnings[0])
     first, _, place, _, error = log_of(built)
     assert (first, error) == ("1", f"NotImplementedError: a pod cannot run @micropython.{emitter}")
     assert "line 8" in place
@@ -41,7 +41,7 @@ def test_machine_code_fails_only_when_it_is_called(build, emitter):
 def test_a_module_for_another_port_is_an_error_only_if_it_is_always_imported(build):
     others = {"port": "import board_pins", "board_pins": "import pyb"}
     built = build("import sys\nif sys.platform == 'pyboard':\n    import port\nprint(1)", **others)
-    assert log_of(built) == ["1"] and "board_pins.py:1: there is no module pyb" in built.warnings[0]
+    assert log_of(built) == ["1"] and "board_pins.py:1: there is no module pyb" in str(built.warnings[0])
     with pytest.raises(UserError, match="no module pyb"):
         build("import port", **others)
 
@@ -113,7 +113,7 @@ def test_a_program_without_strftime_or_paths_does_not_carry_them(build):
 def test_topics_and_pins_may_be_defined_in_the_boot_file(build):
     main = "import kube32, machine\ndef send():\n    kube32.mqtt.publish(TOPIC)\nsend(), machine.PWM(LED)"
     needs = build(main, boot="TOPIC, LED = 'a/b', 4").needs
-    assert (needs.mqtt_topics, needs.outputs, needs.unknown) == ({"a/b"}, {4}, {})
+    assert (needs.mqtt_topics, needs.outputs, needs.unknown_topics) == ({"a/b"}, {4}, {})
 
 
 @pytest.mark.parametrize("main", ["print(1)", "import boot"])

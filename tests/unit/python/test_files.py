@@ -5,6 +5,7 @@ import subprocess
 import sys
 
 import pytest
+from tests.support.checking import texts
 from tests.unit.python.project_rig import App, has_claim, project
 
 from kube32.console.errors import UserError
@@ -58,7 +59,7 @@ def in_cpython(folder):
 
 def test_files_and_folders_behave_as_in_cpython(tmp_path):
     wanted = project(tmp_path / "app", ORDINARY, STORAGE + LISTED, DATA)
-    assert (App(wanted, tmp_path).log, wanted.notes) == (in_cpython(tmp_path / "app"), [])
+    assert (App(wanted, tmp_path).log, texts(wanted.findings)) == (in_cpython(tmp_path / "app"), [])
 
 
 def test_reading_data_files_needs_no_volume_and_blocks_no_migration(tmp_path):
@@ -71,7 +72,7 @@ def test_reading_data_files_needs_no_volume_and_blocks_no_migration(tmp_path):
     wanted = project(tmp_path / "app", "\n".join(lines), LISTED, DATA)
     app = App(wanted, tmp_path)
     assert app.log == in_cpython(tmp_path / "app")
-    assert (has_claim(wanted), app.table.blockers(), wanted.notes) == (False, [], [])
+    assert (has_claim(wanted), app.table.blockers(), texts(wanted.findings)) == (False, [], [])
 
 
 def test_a_stored_file_wins_until_it_is_removed(tmp_path):
@@ -105,11 +106,11 @@ def test_an_open_without_storage_names_its_line_and_the_setting(tmp_path, path):
         tmp_path / "app",
     )
     wanted = project(folder, main)
-    (note,) = wanted.notes
+    (note,) = texts(wanted.findings)
     assert "main.py:2: open(" in note and '"storage: true"' in note and not has_claim(wanted)
-    assert project(folder, main, "storage: false").notes == []
+    assert texts(project(folder, main, "storage: false").findings) == []
     wanted = project(folder, main, STORAGE)
-    assert (wanted.notes, App(wanted, tmp_path).log) == ([], [])
+    assert (texts(wanted.findings), App(wanted, tmp_path).log) == ([], [])
     assert len(list((tmp_path / "files").iterdir())) == 1
 
 
@@ -119,7 +120,10 @@ def test_an_open_without_storage_names_its_line_and_the_setting(tmp_path, path):
 def test_a_program_that_has_its_volumes_gets_no_warning_and_no_further_code(tmp_path, main):
     wanted = project(tmp_path, main)
     start_check = {"_stored_modules.py", "__boot__.py"} if has_claim(wanted) else set()
-    assert (wanted.notes, set(wanted.program.script.program.library)) == ([], {"_repl.py"} | start_check)
+    assert (texts(wanted.findings), set(wanted.program.script.program.library)) == (
+        [],
+        {"_repl.py"} | start_check,
+    )
 
 
 def test_unlisted_files_are_named(tmp_path):
@@ -127,7 +131,7 @@ def test_unlisted_files_are_named(tmp_path):
     with pytest.raises(UserError, match=r"main\.py:2: settings\.json is not deployed"):
         project(tmp_path, main, files=DATA)
     main = main.replace("\nload", "\nif id(1): load")
-    read, others = project(tmp_path, main, files=DATA | {"README.md": ""}).notes
+    read, others = texts(project(tmp_path, main, files=DATA | {"README.md": ""}).findings)
     assert 'main.py:2: settings.json is not deployed; add "files: [settings.json]"' in read
     assert others.startswith(f"{tmp_path}/www/empty, {tmp_path}/www/index.html are left out")
 

@@ -3,6 +3,7 @@
 import textwrap
 
 import pytest
+from tests.support.checking import texts
 from tests.unit.python.packed_rig import pod_text, start
 from tests.unit.python.project_rig import project
 
@@ -156,7 +157,7 @@ THREADS = """
 def test_a_thread_runs_beside_the_main_program_and_outlives_it(read):
     wanted = read(THREADS)
     turns = [f"{name} {step}" for name in ("main", "thread") for step in ("takes", "releases")]
-    assert (start(wanted).log, wanted.notes) == (turns * 2, [])
+    assert (start(wanted).log, texts(wanted.findings)) == (turns * 2, [])
 
 
 def test_a_thread_serves_a_socket_while_the_main_program_computes(read):
@@ -247,5 +248,5 @@ def test_a_call_that_micropython_compiles_wrongly_is_named(read, tmp_path):
     code += "if id(f): f(k=2, *[1])"
     right, wrong = start(read(code)).log
     assert right == "(1,) {'k': 2}" != wrong, "this MicroPython compiles it correctly, so remove the check"
-    (note,) = built(tmp_path, code).warnings
+    (note,) = texts(built(tmp_path, code).warnings)
     assert "main.py:4: MicroPython passes wrong arguments if *[1] follows a keyword argument" in note

@@ -4,6 +4,7 @@ import random
 from datetime import datetime
 
 import pytest
+from tests.support.checking import texts
 from tests.unit.python.project_rig import App, project
 
 from kube32.console.errors import UserError
@@ -36,10 +37,10 @@ def test_python_agrees_with_zoneinfo(tmp_path, name):
 
 def test_python_has_the_zone_of_the_rules_or_of_the_devices(tmp_path):
     wanted = project(tmp_path / "app", MAIN, files=RULES)
-    assert (App(wanted, tmp_path).log, wanted.notes) == (["01:00 1 8"], [])
+    assert (App(wanted, tmp_path).log, texts(wanted.findings)) == (["01:00 1 8"], [])
     assert DENVER in map(_zone, wanted.rule_objects())
     wanted = project(tmp_path / "app", MAIN, f"timezone: {DENVER}")
-    assert (App(wanted, tmp_path).log, wanted.notes) == (["01:00 1 8"], [])
+    assert (App(wanted, tmp_path).log, texts(wanted.findings)) == (["01:00 1 8"], [])
     use_default_objects(wanted.program, "renamed")  # as the planner does
     assert _zone(wanted.program.main) == DENVER
     with pytest.raises(UserError, match="yaml:1: the time zone is Asia/Tokyo, but rules"):

@@ -44,7 +44,7 @@ def plan(code, *options):
     )
     requests = pod["spec"]["containers"][0]["resources"].get("requests", ())
     granted = [*sorted(name.partition("/")[2] for name in requests), *pod["metadata"]["annotations"].values()]
-    return " ".join(granted), wiring.warnings(pod, needs)
+    return " ".join(granted), list(map(str, wiring.warnings(pod, needs)))
 
 
 @pytest.mark.parametrize(
@@ -112,4 +112,4 @@ def test_topics_are_found_by_their_parameter():
         connect().publish(b"out", b"1")
     """
     _, needs = planned(main, settings=Settings(broker="cluster"))
-    assert (needs.mqtt_topics, needs.topics, needs.unknown) == ({"home/a", "out"}, {"mqtt.in/+"}, {})
+    assert (needs.mqtt_topics, needs.topics, needs.unknown_topics) == ({"home/a", "out"}, {"mqtt.in/+"}, {})

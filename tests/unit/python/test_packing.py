@@ -96,7 +96,7 @@ def test_mistakes_with_kube32_are_found_before_the_pod_runs(read):
     with pytest.raises(UserError, match=r"main\.py:1: kube32 has no rout; did you mean route\?"):
         read("from kube32 import env, rout")
     (warning,) = read("from kube32 import route\n@route('/<n>')\ndef f(n): pass").warnings
-    assert warning.endswith("main.py:3: each request will fail: write def f(request, n)")
+    assert str(warning).endswith("main.py:3: each request will fail: write def f(request, n)")
 
 
 def test_tabs_and_spaces_may_be_mixed(read):

@@ -19,7 +19,7 @@ def flip(site, name="button"):
 
 
 def warnings(text, devices=DEVICES):
-    return [message.partition(";")[0] for _, message in compiled(text, devices).rule_set.warnings]
+    return [each.message.partition(";")[0] for each in compiled(text, devices).rule_set.warnings]
 
 
 @pytest.mark.parametrize(

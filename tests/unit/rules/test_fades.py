@@ -8,7 +8,7 @@ from tests.unit.rules.rig import Rig, compiled
 from tests.unit.rules.sequences import rules, stop
 from tests.unit.rules.site import Site
 
-from kube32.console.findings import Note
+from kube32.console.findings import Severity
 from kube32.rules import RulesError
 
 
@@ -87,12 +87,14 @@ def test_a_running_light_of_0_7_0_gets_only_members_that_it_knows(monkeypatch):
 def test_a_driver_without_fades_gets_a_note():
     old = {"readings": {"on": "bool"}, "actions": {"set": {"on": "bool", "brightness_pct": "0-100"}}}
     text = rules("when: door.open, then: [fan on over 2s, lamp 50% over 2s]")
-    notes = [each for _, each in compiled(text, descriptions={"lamp": old}).rule_set.warnings]
-    assert [each.partition(" cannot fade")[0] for each in notes] == [
+    notes = compiled(text, descriptions={"lamp": old}).rule_set.warnings
+    assert [each.message.partition(" cannot fade")[0] for each in notes] == [
         "the driver of fan",
         "the driver of lamp",
     ]
-    assert "kubectl delete pod lamp-driver" in notes[1] and all(isinstance(each, Note) for each in notes)
+    assert "kubectl delete pod lamp-driver" in notes[1].message and all(
+        each.severity is Severity.NOTE for each in notes
+    )
     rig = Rig(text)
     rig.set("door", open=True)
     assert rig.fakes["fan"].received == [{"action": "set", "on": True}]

@@ -164,7 +164,7 @@ def test_a_rule_that_sets_an_entity_fires_at_a_start_and_logs_the_value():
 )
 def test_warnings(rule, start):
     warnings = with_garden(f"rules: [{{{rule}}}]").rule_set.warnings
-    assert [text[: len(start)] for _, text in warnings] == [start] * bool(start)
+    assert [each.message[: len(start)] for each in warnings] == [start] * bool(start)
 
 
 def test_a_bare_block_is_refused_beside_a_main_output_and_covers_all_without_one():

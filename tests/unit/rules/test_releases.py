@@ -66,7 +66,7 @@ def test_holds_and_blocks_work_with_a_released_switch(monkeypatch, commit, has_l
         "rules:\n- {while: air.temperature_c < 25, then: heater on}\n- {while: door.open, then: block heater}"
     )
     compiled = rig.compiled(text, descriptions=described)
-    warnings = [f"{line}: {message.partition(';')[0]}" for line, message in compiled.rule_set.warnings]
+    warnings = [f"{each.line}: {each.message.partition(';')[0]}" for each in compiled.rule_set.warnings]
     assert warnings == [
         *["2: the driver of heater has no time limit, so it stays on if the rules stop"] * (not has_limit),
         "3: the driver of heater cannot refuse commands, so the block turns it off a moment after each",

@@ -5,7 +5,7 @@ from tests.unit.rules.rig import Rig, compiled
 from tests.unit.rules.sequences import CYCLE, FOLLOWER, changes_of, rules, running, stop
 from tests.unit.rules.site import Site
 
-from kube32.console.findings import Note
+from kube32.console.findings import Severity
 from kube32.rules import RulesError
 
 UNTRIGGERED = CYCLE.replace("when: button.pressed, ", "")
@@ -140,5 +140,7 @@ def test_a_mistake_is_named(rule, problem):
 @pytest.mark.parametrize(("wait", "notes"), [("300ms", 0), ("10m", 1)])
 def test_an_if_before_a_sequence_gets_at_most_a_note(wait, notes):
     text = rules(f"when: button.pressed, if: door.open, then: [valve on for 1h, wait {wait}, fan on for 1h]")
-    found = [each for _, each in compiled(text).rule_set.warnings]
-    assert [isinstance(each, Note) and "block" not in each for each in found] == [True] * notes
+    found = compiled(text).rule_set.warnings
+    assert [each.severity is Severity.NOTE and "block" not in each.message for each in found] == [
+        True
+    ] * notes

@@ -113,7 +113,7 @@ def test_mistakes_are_named(location, when, error):
 
 def test_a_lost_sign_and_two_moments_get_warnings():
     text = file("America/Denver", "{when: at sunset - 5m, until: at 23:00, then: relay on}")
-    (_, sign), (_, period) = compiled(text.replace("-104", "104")).rule_set.warnings
+    sign, period = map(str, compiled(text.replace("-104", "104")).rule_set.warnings)
     assert "negative in the west" in sign
     assert "between sunset - 5m and 23:00" in period
 

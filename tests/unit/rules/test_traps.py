@@ -43,8 +43,8 @@ HEAD = "timezone: UTC\nnumbers: {level: {step: 1}}\nrules:\n- {when: pir.detecte
     ],
 )
 def test_a_trap_gets_one_warning_with_its_line_and_the_better_form_gets_none(trap, advice, better):
-    ((line, message),) = compiled(f"{HEAD}- {{{trap}}}").rule_set.warnings
-    assert (line, advice in message) == (5, True)
+    (found,) = compiled(f"{HEAD}- {{{trap}}}").rule_set.warnings
+    assert (found.line, advice in found.message) == (5, True)
     assert compiled(f"{HEAD}- {{{better}}}").rule_set.warnings == ()
 
 

@@ -148,4 +148,4 @@ def test_a_step_that_cannot_apply_is_refused_before_a_cluster_starts(tmp_path, s
     assert CliRunner().invoke(app, ["new", str(tmp_path), "--template", "sprinkler"]).exit_code == 0
     (tmp_path / "test.yaml").write_text(f"steps:\n- {step}")
     done = CliRunner().invoke(app, ["test", str(tmp_path), "--control-plane", "devkit"])
-    assert done.exit_code == 2 and "test.yaml:2 " in done.output and cause in done.output
+    assert done.exit_code == 2 and "test.yaml:2: " in done.output and cause in done.output

@@ -101,8 +101,8 @@ steps:
 """,
     )
     no_peer, no_port = step_checks.problems(steps, {}, has_code=True, has_log=True, host_ports=["21"])
-    assert no_peer.startswith("test.yaml:4 ") and "no peer at this address" in no_peer
-    assert no_port.startswith("test.yaml:8 ") and "no host port 21/udp; add it to listen" in no_port
+    assert no_peer.line == 4 and "no peer at this address" in no_peer.message
+    assert no_port.line == 8 and "no host port 21/udp; add it to listen" in no_port.message
 
 
 def test_a_socket_without_a_peer_is_not_called_a_call():

@@ -8,6 +8,7 @@ from collections import Counter
 from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import dataclass, replace
+from pathlib import Path
 
 from kube32.boards import limits as boards_limits
 from kube32.boards.capacity import fit, needs, resources
@@ -15,6 +16,7 @@ from kube32.boards.capacity.offers import offers as offers_of
 from kube32.boards.capacity.resources import Need
 from kube32.client.cluster import Cluster
 from kube32.console.errors import UserError
+from kube32.console.findings import Finding, Findings, Place
 from kube32.contract import NAMES
 from kube32.controllers.load import Load
 from kube32.controllers.scheduling import choose
@@ -37,9 +39,9 @@ from kube32.project.wanted import Wanted
 class Verdict:
     """`table` has the lines that show use against capacity. `refused` are the `problems` that stop a deploy."""
 
-    problems: list[str]
+    problems: list[Finding]
     table: list[str]
-    refused: frozenset[str] = frozenset()
+    refused: frozenset[Finding] = frozenset()
 
 
 def check(wanted: Wanted, board: str, *, is_worker: bool = False, others: list[Obj] | None = None) -> Verdict:
@@ -69,7 +71,9 @@ def check(wanted: Wanted, board: str, *, is_worker: bool = False, others: list[O
     verdict = judge(plan, wanted, sites)
     missing = dict.fromkeys(problem for site in sites for problem in _missing_hardware(site))
     return Verdict(
-        [*missing, *verdict.problems], verdict.table + plan.warnings, verdict.refused.union(missing)
+        [*missing, *verdict.problems],
+        [*verdict.table, *map(str, plan.findings)],
+        verdict.refused.union(missing),
     )
 
 
@@ -85,14 +89,14 @@ def _named_nodes(wanted: Wanted) -> Counter[str]:
 
 def judge(plan: Plan, wanted: Wanted, sites: list[Site]) -> Verdict:
     """What may keep the plan from working on its boards. `capacity.check` has refused what a node does not admit."""
-    problems, table, own = [*storage.warnings(plan)], list[str](), _titles(plan)
-    refused = set[str]()
+    problems, table, own = [*map(Place().warning, storage.warnings(plan))], list[str](), _titles(plan)
+    refused = set[Finding]()
     for site in sites:
         settled = _settled(site)
         offers = {each: amount for each, amount in site.offers.items() if each not in settled}
         for shortage in fit.fit(offers, site.users):
             if own.intersection(shortage.users):
-                problems.append(_message(plan, site, shortage))
+                problems.append(Place().warning(_message(plan, site, shortage)))
                 if not shortage.resource.may_work:
                     refused.add(problems[-1])
         if resources.MEMORY in site.offers:
@@ -101,7 +105,7 @@ def judge(plan: Plan, wanted: Wanted, sites: list[Site]) -> Verdict:
         from kube32.deploy.fit import sizing  # slow to import
 
         problems += sizing.problems(sizing.pods_of(wanted))
-    return Verdict(list(dict.fromkeys(filter(None, problems))), table, frozenset(refused))
+    return Verdict([each for each in dict.fromkeys(problems) if each.message], table, frozenset(refused))
 
 
 def _table(plan: Plan, site: Site) -> list[str]:
@@ -244,12 +248,10 @@ def _simulated_board(plan: Plan, node: Obj) -> boards_limits.BoardLimits | None:
     try:
         return boards_limits.of_node(node)
     except UserError as error:
-        warning = (
+        plan.findings.warn(
             f"the limits of node {name_of(node)}'s board are not checked: {error}; "
             "for a custom board, set KUBE32_BOARDS"
         )
-        if warning not in plan.warnings:
-            plan.warnings.append(warning)
         return None
 
 
@@ -281,15 +283,15 @@ def _plan_without_cluster(wanted: Wanted, board: str, others: list[Obj] | None) 
     if program:
         project_program.settle_memory(program, program.main)
     objects = [(entry.device, entry.place) for entry in wanted.entries]
-    objects += [(obj, MANIFEST) for obj in wanted.objects[len(objects) :]]
+    objects += [(obj, Place(Path(MANIFEST))) for obj in wanted.objects[len(objects) :]]
     wanted.node = "" if named else board
-    rules = wanted.rule_objects(others)
-    objects += [(obj, str(wanted.rules)) for obj in rules]
-    objects += [(obj, "") for obj in content.manifests_of(wanted, rules)]
+    rules = wanted.rule_objects(others, Findings())  # the caller has reported their mistakes
+    objects += [(obj, Place(wanted.rules)) for obj in rules]
+    objects += [(obj, Place()) for obj in content.manifests_of(wanted, rules)]
     if wanted.secrets is not None:
         secret = secrets.manifest(secrets.name_for(wanted.project), secrets.encoded(wanted.secrets), {})
         secrets.attach(wanted, secret)
-        objects.append((secret, secrets.FILE))
+        objects.append((secret, Place()))
     for obj, place in objects:
         if obj["kind"] == "Device":
             plan.steps.append(Step(obj, place, {}, obj, node_of(obj)))
@@ -300,7 +302,7 @@ def _plan_without_cluster(wanted: Wanted, board: str, others: list[Obj] | None) 
     return plan
 
 
-def _missing_hardware(site: Site) -> Iterator[str]:
+def _missing_hardware(site: Site) -> Iterator[Finding]:
     """In a cluster, the planner has already checked this against the node's own pins and parts."""
     name, board, load = site.node, site.board, Load(())
     assert board
@@ -315,6 +317,6 @@ def _missing_hardware(site: Site) -> Iterator[str]:
         bound = replace(start, pod=start.pod | {"spec": spec_of(start.pod) | {"nodeName": name}})
         _, refusal = capacity._place(bound, {name: node}, load)
         if refusal:
-            yield f"{start.subject}: {refusal.message}"
+            yield start.place.warning(f"{start.subject}: {refusal.message}")
         else:
             load.put(bound.pod)

@@ -8,8 +8,8 @@ import orjson
 from kube32.boards.capacity import fit, needs, offers, resources
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
-from kube32.console import findings
 from kube32.console.errors import UserError
+from kube32.console.findings import FIRST_ERROR, Errors, Place
 from kube32.contract import K32S, KUBELET, NAMES, limits_for, resource_of, text
 from kube32.contract.devices import BUILT_IN_MEMORY
 from kube32.controllers.devices.objects import GENERATION_LABEL, pod_of
@@ -53,6 +53,13 @@ class _Refusal:
 
     message: str
     resource: resources.Resource | None = None
+    start: "_Start | None" = None
+    """The pod that it is about."""
+
+    def error(self, advice: str = "") -> UserError:
+        if self.start is None:
+            return UserError(f"{self.message}{advice}", 1)
+        return self.start.place.error(f"{self.start.subject}: {self.message}{advice}", 1)
 
 
 async def check(cluster: Cluster, plan: Plan) -> None:
@@ -121,7 +128,8 @@ def _fit(plan: Plan, budgets: dict[str, Obj]) -> None:
     if cause := certain_problem(starts):
         raise _error(plan, cause)
     if cause := problem(starts, set()):
-        plan.warnings.append(f"a crashed pod reserves memory, so not all pods may start: {cause.message}")
+        plan.findings.warn(f"a crashed pod reserves memory, so not all pods may start: {cause.error()}")
+        plan.explained.add(cause.message)
     # Otherwise the old objects stay until the new Devices run, so that the old rules work meanwhile.
     running = _keys([pod for change in plan.changes if not change.stops_first for pod in change.pods])
     drivers = [start for start in parts if NAMES.label_device in labels_of(start.pod)]
@@ -148,12 +156,12 @@ def _with_crashed_pods(plan: Plan, budget: Obj) -> Obj:
 
 
 def _error(plan: Plan, refusal: _Refusal) -> UserError:
-    parts = [refusal.message]
+    parts = []
     if plan.program and plan.main and refusal.resource is resources.REQUESTS:
         parts.append(project_program.memory_advice(plan.program, plan.main.manifest))
     if plan.unlisted:
         parts.append(f"{plan.command} --prune removes {', '.join(plan.unlisted)}{prune_caveat(plan)}")
-    return UserError("; ".join(filter(None, parts)), 1)
+    return refusal.error("".join(f"; {part}" for part in parts if part))
 
 
 def _in_place(start: _Start, node: str) -> _Start:
@@ -209,7 +217,7 @@ def _pins(device: Obj) -> list[int]:
     return list(spec_of(device).get("pins", {}).values())
 
 
-def _check_shared_pins(plan: Plan, namespace_option: str) -> None:
+def _check_shared_pins(plan: Plan, namespace_option: str, errors: Errors = FIRST_ERROR) -> None:
     """Refuses a pin that another Device of the namespace has, by the Device's name."""
     found, listed = plan.inventory, {step.name for step in plan.steps}
     leaving = listed | {name_of(device) for device in plan.deleted}
@@ -231,9 +239,7 @@ def _check_shared_pins(plan: Plan, namespace_option: str) -> None:
                 advice = f" of project {owner}; choose another pin, or another node with --node"
             else:
                 advice = f"; to free it, run kubectl delete device {holder}{namespace_option}"
-            findings.report(
-                UserError(f"{step.place}: {step.name}: GPIO {pin} is also used by {holder}{advice}")
-            )
+            errors.report(step.place.error(f"{step.name}: GPIO {pin} is also used by {holder}{advice}"))
 
 
 def _starts(plan: Plan) -> list[_Start]:
@@ -247,11 +253,11 @@ def _starts(plan: Plan) -> list[_Start]:
         )
         if step.restarts or not (is_settled or found.is_down(step.node)):
             driver = _driver_pod(step, found.namespace)
-            starts.append(_Start(f"{step.place}: {step.name}", driver, step.node))
+            starts.append(_Start(step.name, driver, step.node, place=step.place))
     if plan.rules and plan.rules_outcome in ("created", "restarted"):
         name = pod_name(plan.rules.rule_set.name)
         pod = plan.rules.pod | {"metadata": {"name": name, "namespace": found.namespace, "uid": name}}
-        starts.append(_Start(f"{plan.rules_file}: the rules", pod, plan.rules.node))
+        starts.append(_Start("the rules", pod, plan.rules.node, place=Place(plan.rules_file)))
     return sorted(starts, key=lambda start: not start.node)
 
 
@@ -298,7 +304,7 @@ def _problem(
     for name in sorted({start.node for start in starts} - {""}):
         arriving = [start for start in starts if start.node == name]
         if plan.inventory.is_down(name):
-            return _Refusal(f"{arriving[0].subject}: node {name} is not Ready; try again when it is back")
+            return _Refusal(f"node {name} is not Ready; try again when it is back", start=arriving[0])
         if cause := socket_shortage(name, arriving) or shortage(
             name, arriving, resources.PODS, resources.MEMORY
         ):
@@ -311,9 +317,9 @@ def _problem(
             return _Refusal(causes[0])
         if refusal:
             if node and refusal.resource and (cause := shortage(node, placed[node], refusal.resource)):
-                return _Refusal(f"{start.subject}: {cause}")
+                return _Refusal(cause, start=start)
             cause = _explained(refusal.message, start, nodes, staying)
-            return _Refusal(f"{start.subject}: {cause}", refusal.resource)
+            return _Refusal(cause, refusal.resource, start)
         load.put(start.pod | {"spec": spec_of(start.pod) | {"nodeName": node}})
     shortages = (
         socket_shortage(name, arriving) or shortage(name, arriving, resources.MEMORY)

@@ -4,6 +4,7 @@ import copy
 from collections.abc import AsyncIterator, Iterator
 
 from kube32.client.cluster import Cluster
+from kube32.console.findings import Finding, Place
 from kube32.controllers.load import Load
 from kube32.controllers.scheduling import reasons_against
 from kube32.deploy.fit import capacity, sites, sizing
@@ -19,13 +20,13 @@ from kube32.project.wanted import Wanted
 from kube32.python.heap import limits
 
 
-def warnings(wanted: Wanted) -> Iterator[str]:
+def warnings(wanted: Wanted) -> Iterator[Finding]:
     """About the outputs that drivers declare, and the limits that a node rounds down."""
     for pod in sizing.pods_of(wanted):
         if pod.is_device:
             yield from output_settings.start_notes(pod.obj, pod.program.declared_outputs)
         if (usable := limits.usable_bytes(pod.limit)) < pod.limit:
-            yield (
+            yield Place().warning(
                 f"{objects.short_title(pod.obj)} can use only {quantity(usable)} of its {quantity(pod.limit)} "
                 "of memory, because a limit above 64Ki is rounded down to a multiple of 64Ki"
             )
@@ -58,7 +59,7 @@ def _resize(plan: Plan, wanted: Wanted, sizes: list[tuple[PythonPod, int]], reas
     resized = []
     for pod, size in sizes:
         if size < pod.limit:
-            plan.warnings.append(
+            plan.findings.warn(
                 f"{pod.title} gets {quantity(size)} of memory instead of {quantity(pod.limit)}{reason}"
             )
             pod.resize(size)

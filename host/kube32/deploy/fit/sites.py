@@ -8,6 +8,7 @@ from kube32.boards.capacity import offers, resources
 from kube32.boards.capacity.fit import Usage, Users, fit
 from kube32.boards.capacity.needs import needs, socket_charge
 from kube32.boards.capacity.resources import MEMORY, REQUESTS, Need, Offers
+from kube32.console.findings import Place
 from kube32.contract import CONSTANTS, NAMES
 from kube32.controllers.resources import requests
 from kube32.deploy.plan import Plan
@@ -28,9 +29,9 @@ from kube32.project.memory import quantity
 
 @dataclass(frozen=True, slots=True)
 class Start:
-    """A pod that the plan starts or keeps. `node` is "" if the scheduler chooses it. `subject` begins a refusal.
+    """A pod that the plan starts or keeps. `node` is "" if the scheduler chooses it.
 
-    `memory` is what it reserves, if its limit does not tell.
+    `place` and `subject` begin a refusal. `memory` is what it reserves, if its limit does not tell.
     `held` is what a node reports for a pod that it already has.
     """
 
@@ -39,6 +40,7 @@ class Start:
     node: str
     memory: int = 0
     held: int | None = None
+    place: Place = field(default_factory=Place)
 
     @property
     def title(self) -> str:

@@ -14,6 +14,7 @@ from kube32.boards.capacity.resources import (
     Need,
     Offers,
 )
+from kube32.console.findings import Finding, Place
 from kube32.model.footprint import memory_limit
 from kube32.model.objects import Obj, name_of, spec_of
 from kube32.model.programs import stored_bytes
@@ -109,14 +110,14 @@ def lowered(pods: list[PythonPod], lacking: int) -> list[tuple[PythonPod, int]]:
     return [(pod, size) for pod, size in zip(pods, sizes, strict=True) if size < pod.limit]
 
 
-def problems(pods: list[PythonPod]) -> Iterator[str]:
+def problems(pods: list[PythonPod]) -> Iterator[Finding]:
     """Names the drivers whose default limit, or lowered one, may be too small for their readings."""
     for pod in pods:
         if not (pod.is_device and pod.is_default):
             continue
         needed = limits.for_readings(pod.program)
         if pod.limit < needed:
-            yield (
+            yield Place().warning(
                 f"device/{name_of(pod.obj)} gets {memory.quantity(pod.limit)} of memory, but its readings need "
                 f"about {memory.quantity(needed)}; set the Device's memory, or declare fewer readings"
             )

@@ -6,7 +6,7 @@ from contextlib import suppress
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
 from kube32.client.devices import RemoteDevice
-from kube32.console.errors import UserError
+from kube32.console.findings import FIRST_ERROR
 from kube32.contract import NAMES
 from kube32.deploy import workloads
 from kube32.deploy.plan import Plan
@@ -38,14 +38,12 @@ async def add(cluster: Cluster, plan: Plan, wanted: Wanted) -> None:
     """Call it when the plan has its Devices and numbers. Raises UserError or ApiError."""
     devices = [step.after for step in plan.steps]
     plan.layout = wanted.layout
-    plan.warnings += [
-        each for each in content.check_layout(wanted, devices, plan.rules) if each not in wanted.notes
-    ]
+    plan.findings.extend(content.check_layout(wanted, devices, plan.rules, FIRST_ERROR))
     for manifest in manifests(wanted, devices):
         before, title = await objects.stored(cluster, manifest), objects.short_title(manifest)
         if title in map(objects.short_title, wanted.objects) or (before and not is_layout(before)):
             place = next(iter(wanted.layout.places.values()))
-            raise UserError(f"{place}: the layout needs the name {title}; rename that or the project", 1)
+            raise place.error(f"the layout needs the name {title}; rename that or the project", 1)
         plan.changes.append(await workloads.change_for(cluster, plan, manifest, before))
     if not wanted.layout.settings:  # it holds no data, so it needs no --prune
         unused = list(filter(is_layout, plan.inventory.objects_of(plan.project)))
@@ -63,5 +61,4 @@ async def check_running_drivers(cluster: Cluster, plan: Plan) -> None:
         device = {"metadata": {"namespace": cluster.namespace, "name": step.name}}
         with suppress(ApiError, OSError):
             description = await RemoteDevice(cluster.client, device).description()
-            for problem in plan.layout.problems(step.name, description):
-                objects.warn(problem)
+            cluster.findings.extend(plan.layout.problems(step.name, description))

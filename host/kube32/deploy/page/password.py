@@ -78,7 +78,7 @@ async def add_change(actions: Actions, cluster: Cluster, plan: Plan, secret: Cha
     subject = operations_objects.title(page.manifest)
     nodes = [node_of(pod) for pod in page.pods if not is_finished(pod)]
     if down := next(filter(found.is_down, [*nodes, page.node]), ""):
-        actions.warnings.append(f"the page accepts its old password and logins until node {down} reconnects")
+        actions.findings.warn(f"the page accepts its old password and logins until node {down} reconnects")
         await replacing.add_change(actions, cluster, plan, secret)
         actions.add(renewal.set_revision, subject, f"configured to restart when node {down} reconnects")
         return

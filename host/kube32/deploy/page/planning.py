@@ -7,7 +7,6 @@ from http import HTTPStatus
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
 from kube32.client.devices import RemoteDevice
-from kube32.console.errors import UserError
 from kube32.contract import NAMES
 from kube32.deploy import placement, replacing, workloads
 from kube32.deploy.actions import Actions
@@ -21,6 +20,7 @@ from kube32.operations import rollout
 from kube32.page import objects
 from kube32.project.files import DEVICES
 from kube32.project.page.content import Page, order_of
+from kube32.project.page.settings import MISSING_PASSWORD
 from kube32.project.wanted import Wanted
 
 
@@ -30,7 +30,7 @@ async def add(cluster: Cluster, plan: Plan, wanted: Wanted) -> None:
     if (settings := wanted.page) is None:
         return
     if not (settings.is_public or settings.password):
-        raise UserError(settings.missing_password)
+        raise settings.place.error(MISSING_PASSWORD)
     if settings.node:
         await cluster.check_node(settings.node)
     devices, summary = _devices_of(plan), plan.rules.summary if plan.rules else {}
@@ -38,10 +38,10 @@ async def add(cluster: Cluster, plan: Plan, wanted: Wanted) -> None:
     deployed = [obj for obj in plan.inventory.objects_of(plan.project) if is_of_page(obj)]
     if deployed and plan.inventory.is_down(page.node):
         plan.kept.update(map(operations_objects.short_title, deployed))
-        plan.warnings.append(f"the page is not updated, because node {page.node} is not Ready")
+        plan.findings.warn(f"the page is not updated, because node {page.node} is not Ready")
         return
     if not (deployed or plan.force):
-        _warn_of_earlier_name(plan, wanted)
+        _warn_of_earlier_name(cluster, plan, wanted)
     if settings.history is None:
         page.kept = await pods.kept_series(cluster, plan, objects.deployment_among(deployed))
     await _describe(cluster, plan, page, [step for step in plan.steps if not step.restarts])
@@ -55,23 +55,21 @@ async def add(cluster: Cluster, plan: Plan, wanted: Wanted) -> None:
             operations_objects.short_title(manifest),
         )
         if title in taken or (before and not is_of_page(before)):
-            raise UserError(
-                f"{settings.place}: the page needs the name {title}; rename that or the project", 1
-            )
+            raise settings.place.error(f"the page needs the name {title}; rename that or the project", 1)
         try:
             plan.changes.append(await workloads.change_for(cluster, plan, manifest, before))
         except ApiError as error:
             if error.code != HTTPStatus.UNPROCESSABLE_ENTITY:
                 raise
-            raise UserError(f"{settings.place}: {error.message}", 1) from None
+            raise settings.place.error(error.message, 1) from None
     plan.page = page
 
 
-def _warn_of_earlier_name(plan: Plan, wanted: Wanted) -> None:
+def _warn_of_earlier_name(cluster: Cluster, plan: Plan, wanted: Wanted) -> None:
     """At once, because it also explains a shortage, whose refusal prints none of the plan's warnings."""
     for twin in sorted(placement.twins(wanted, plan.inventory)):
         if objects.deployment_among(plan.inventory.objects_of(twin)):
-            operations_objects.warn(
+            cluster.findings.warn(
                 f"project {twin} has the same Devices and keeps its own page. If that is this project's old name, "
                 f'add "name: {twin}" to {DEVICES} to keep the address and history, or rename it with --force'
             )
@@ -101,7 +99,7 @@ def _delete_overtaken_pages(plan: Plan) -> None:
         ]
         if lost and is_of_page(obj):
             plan.deleted_others += [each for each in plan.inventory.objects_of(owner) if is_of_page(each)]
-            plan.warnings.append(
+            plan.findings.warn(
                 f"the page of project {owner} is deleted, because it would reach {', '.join(lost)}; "
                 f"if {owner} still needs a page, deploy it again"
             )
@@ -159,10 +157,9 @@ class Rollout:
         self.change.manifest["spec"] = page.deployment()["spec"]
 
     async def _wait(self) -> None:
-        for warning in self.page.series()[1]:
-            operations_objects.warn(warning)
+        self.cluster.findings.extend(self.page.series()[1])
         for name in sorted(set(map(name_of, self.page.devices)) - self.page.descriptions.keys()):
-            operations_objects.warn(
+            self.cluster.findings.warn(
                 f"the page may lack controls of device/{name}; deploy again when its driver responds"
             )
         await rollout.wait(self.cluster, objects.name_for(self.page.project))

@@ -9,7 +9,6 @@ from kube32.contract import NAMES
 from kube32.deploy.plan import Plan
 from kube32.model.objects import Obj, is_deleting, is_true, name_of, node_of
 from kube32.model.projects import COMPONENT, PAGE_COMPONENT
-from kube32.operations import objects
 from kube32.page import history
 
 
@@ -27,7 +26,7 @@ class Handover:
             try:
                 self.recorded = await history.read(self.cluster.client, pod)
             except (ApiError, OSError) as error:
-                _warn_of_loss(error)
+                _warn_of_loss(self.cluster, error)
 
     async def give(self, old_pods: list[Obj]) -> None:
         """Run it once the pod that replaces these is Ready."""
@@ -37,7 +36,7 @@ class Handover:
             for pod in await self.new_pods(old_pods):
                 await history.hand_over(self.cluster.client, pod, self.recorded)
         except (ApiError, OSError) as error:
-            _warn_of_loss(error)
+            _warn_of_loss(self.cluster, error)
 
     async def new_pods(self, old_pods: list[Obj]) -> list[Obj]:
         """The page's other pods. Raises ApiError or OSError."""
@@ -59,5 +58,7 @@ def _serving(plan: Plan, pods: list[Obj]) -> list[Obj]:
     return [pod for pod in pods if is_true(pod, "Ready") and not plan.inventory.is_down(node_of(pod))]
 
 
-def _warn_of_loss(error: Exception) -> None:
-    objects.warn(f"the page starts without its history: {str(error) or 'its node is not responding'}")
+def _warn_of_loss(cluster: Cluster, error: Exception) -> None:
+    cluster.findings.warn(
+        f"the page starts without its history: {str(error) or 'its node is not responding'}"
+    )

@@ -121,7 +121,9 @@ async def _wait(cluster: Cluster, original: Obj) -> None:
         refusal = rollout._refusal_of(await objects.stored(cluster, original))
         if not (refusal and await _keep_revisions(cluster, original, set())):
             raise
-        objects.warn(f"the rollout history of {objects.short_title(original)} was deleted to free space")
+        cluster.findings.warn(
+            f"the rollout history of {objects.short_title(original)} was deleted to free space"
+        )
         await rollout.wait(cluster, name_of(original))
 
 

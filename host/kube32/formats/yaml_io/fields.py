@@ -12,8 +12,8 @@ from typing import Any
 
 import yaml
 
-from kube32.console import findings
 from kube32.console.errors import about_file
+from kube32.console.findings import FIRST_ERROR, Errors
 from kube32.formats.duration import duration_ms
 from kube32.formats.spelling import nearest, quoted, suggestion
 from kube32.formats.yaml_io import scalars
@@ -81,7 +81,12 @@ def child(node: yaml.Node | None, *path: str) -> yaml.Node | None:
 
 
 def mapping(
-    node: yaml.Node, what: str, known: Collection[str] | None = None, hints: Mapping[str, str] | None = None
+    node: yaml.Node,
+    what: str,
+    known: Collection[str] | None = None,
+    hints: Mapping[str, str] | None = None,
+    *,
+    errors: Errors = FIRST_ERROR,
 ) -> dict[str, yaml.Node]:
     """The entries of a mapping. Reports each duplicate key, and each that is not among `known`.
 
@@ -97,16 +102,16 @@ def mapping(
     for key, entry in node.value:
         name = text(key, "a field name")
         if name in found:
-            findings.report(error_at(key, f"duplicate field {quoted(name)} in {what}"))
+            errors.report(error_at(key, f"duplicate field {quoted(name)} in {what}"))
         elif known is None or name in known:
             found[name] = entry
         elif hints and name in hints:
-            findings.report(error := error_at(key, hints[name]))
+            errors.report(error := error_at(key, hints[name]))
         elif node.flow_style and is_null(entry) and not entry.value:
             raise error_at(key, f"unexpected {quoted(name)}; inside braces, quote a text that has commas")
         else:
             advice = suggestion(name, known, "fields")
-            findings.report(error := error_at(key, f"unknown field {quoted(name)} in {what}; {advice}"))
+            errors.report(error := error_at(key, f"unknown field {quoted(name)} in {what}; {advice}"))
             if meant := nearest(name, known):
                 misspelled[meant] = entry
     if error and not (found or misspelled):  # the caller would also report its required fields as missing

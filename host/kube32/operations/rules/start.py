@@ -8,7 +8,6 @@ from kube32.client.cluster import Cluster
 from kube32.console.errors import UserError
 from kube32.model.objects import Obj, name_of
 from kube32.model.rule_reasons import duration_text
-from kube32.operations.objects import warn
 from kube32.operations.rules import outputs as rules_outputs
 from kube32.operations.rules.search import Files, cause_of
 from kube32.rules.model import quoted
@@ -43,7 +42,7 @@ async def start(cluster: Cluster, sequence: str, rule_set: str | None) -> None:
     outlook = "it has already ended" if left_ms is None else f"it ends in {duration_text(left_ms)}"
     print(f"{subject}: {sequence} started; {outlook}")
     for obstacle in obstacles:
-        warn(obstacle)
+        cluster.findings.warn(obstacle)
 
 
 async def _obstacles(cluster: Cluster, rules: list[Obj], unavailable: list[str]) -> list[str]:

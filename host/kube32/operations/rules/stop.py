@@ -9,7 +9,6 @@ from kube32.console.errors import UserError
 from kube32.model.devices import problem_of
 from kube32.model.entities import state_of
 from kube32.model.objects import Obj, name_of
-from kube32.operations.objects import warn
 from kube32.operations.rules import outputs as rules_outputs
 from kube32.operations.rules.outputs import Output
 from kube32.operations.rules.search import Files, cause_of
@@ -35,7 +34,7 @@ async def stop(cluster: Cluster, sequence: str, rule_set: str | None) -> None:
         outputs, unread = await rules_outputs.read(cluster)
     except (ApiError, OSError) as error:
         outputs, unread = [], []
-        warn(f"cannot check the outputs: {error}")
+        cluster.findings.warn(f"cannot check the outputs: {error}")
     ended = await _end_timers(outputs, sequence, files, owner)
     is_no_sequence = all(rule["fired"] is not None and "running" not in rule for rule in named)
     if problem and not (ended and is_no_sequence):
@@ -49,11 +48,13 @@ async def stop(cluster: Cluster, sequence: str, rule_set: str | None) -> None:
             and output.name not in ended
             and any(map(output.is_used_by, named))
         ):
-            warn(f"{output.name} stays on: {output.reason}")
+            cluster.findings.warn(f"{output.name} stays on: {output.reason}")
     used = {name for rule in named for name in rules_outputs.devices_of(rule)}
     unknown = dict.fromkeys([*after.get("unavailable", ()), *(name for name in unread if name in used)])
     if unknown:
-        warn(f"no reading from {', '.join(unknown)}; check the outputs with kube32-cli devices")
+        cluster.findings.warn(
+            f"no reading from {', '.join(unknown)}; check the outputs with kube32-cli devices"
+        )
 
 
 async def _ask_pod(cluster: Cluster, pod: Obj | None, sequence: str, before: Obj) -> tuple[Obj, str]:

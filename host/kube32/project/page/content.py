@@ -6,8 +6,8 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from hashlib import sha256
 
-from kube32.console import findings
 from kube32.console.errors import UserError
+from kube32.console.findings import Errors, Finding
 from kube32.model import rule_reasons
 from kube32.model.cards import card_of, raw_readings
 from kube32.model.devices import home_of
@@ -60,9 +60,7 @@ class Page:
     def deployment(self) -> Obj:
         """It changes with any Device's spec, so a plan need not know what the new driver will describe."""
         if len(self.devices) > MAX_DEVICES:
-            raise UserError(
-                f"{self.settings.place}: a page shows at most {MAX_DEVICES} Devices; split the project"
-            )
+            raise self.settings.place.error(f"a page shows at most {MAX_DEVICES} Devices; split the project")
         series, _ = self.series()
         cards = [
             {
@@ -108,38 +106,35 @@ class Page:
             if unit not in _TEXT_UNITS and len(reading.encode()) < NAME_BYTES
         }
 
-    def series(self) -> tuple[list[Obj], list[str]]:
+    def series(self) -> tuple[list[Obj], list[Finding]]:
         """What the history records, and warnings."""
         if self.settings.history is None:
             return self._default_series(self.kept), []
-        place, by_name = (
-            f"{self.settings.place}: history",
-            {name_of(device): device for device in self.devices},
-        )
+        place, by_name = self.settings.place, {name_of(device): device for device in self.devices}
         chosen, warnings = dict[str, Obj](), []
         for entry in self.settings.history:
             name, _, reading = entry.partition(".")
             if name not in by_name:
-                raise UserError(f"{place}: {unknown('Device', name, by_name, 'the project')}")
+                raise place.error(f"history: {unknown('Device', name, by_name, 'the project')}")
             offered = self._plottable(by_name[name])
             if reading and reading not in offered:
-                problem = f"{place}: {unknown('number or state', reading, offered, name)}"
+                problem = f"history: {unknown('number or state', reading, offered, name)}"
                 if known(by_name[name]).readings is not None:
-                    raise UserError(problem)
+                    raise place.error(problem)
                 warnings.append(problem)
                 offered[reading] = {"device": name, "reading": reading, "unit": ""}
             if not offered:
-                warnings.append(f"{place}: {name} reports no number or state")
+                warnings.append(f"history: {name} reports no number or state")
             wanted = [reading] if reading else list(offered)
             shown = [key for key in wanted if not (self.settings.is_public and self.layout.hides(name, key))]
             if wanted and not shown:
                 warnings.append(
-                    f"{place}: {entry} is not recorded, because it is hidden and the page is public"
+                    f"history: {entry} is not recorded, because it is hidden and the page is public"
                 )
             chosen |= {f"{name}.{key}": offered[key] for key in shown}
         if excess := list(chosen)[MAX_SERIES:]:
-            warnings.append(f"{place}: only {MAX_SERIES} readings are recorded, so not {', '.join(excess)}")
-        return list(chosen.values())[:MAX_SERIES], warnings
+            warnings.append(f"history: only {MAX_SERIES} readings are recorded, so not {', '.join(excess)}")
+        return list(chosen.values())[:MAX_SERIES], list(map(place.warning, warnings))
 
     def _card(self, device: Obj) -> Obj:
         return card_of(self._described(device), raw_readings(device))
@@ -203,7 +198,7 @@ def manifests_of(wanted: Wanted, rule_objects: list[Obj]) -> list[Obj]:
     return _from_files(wanted, settings, rule_objects).manifests()
 
 
-def manifest_notes(wanted: Wanted) -> list[str]:
+def manifest_gaps(wanted: Wanted) -> list[str]:
     """What those objects lack."""
     if wanted.page is None:
         return []
@@ -215,19 +210,23 @@ def manifest_notes(wanted: Wanted) -> list[str]:
     return notes
 
 
-def check_layout(wanted: Wanted, devices: list[Obj], rules: Compiled | None) -> list[str]:
+def check_layout(wanted: Wanted, devices: list[Obj], rules: Compiled | None, errors: Errors) -> list[Finding]:
     """Reports the mistakes about built-in drivers as errors, and returns those about own drivers as warnings."""
     sequences = [rule.name for rule in rules.rule_set.rules if is_sequence(rule)] if rules else []
-    errors, warnings = list(wanted.layout.unknown_names(list(map(name_of, devices)), sequences)), list[str]()
+    for error in wanted.layout.unknown_names(list(map(name_of, devices)), sequences):
+        errors.report(error)
+    warnings, descriptions = list[Finding](), wanted.descriptions
     for device in devices:
         name = name_of(device)
-        expected = known(device, wanted.descriptions.get(name))
-        if expected.readings is not None:
-            description = {"readings": expected.readings, "actions": expected.actions or {}}
-            found = warnings if name in wanted.descriptions else errors
-            found += wanted.layout.problems(name, description)
-    for error in errors:
-        findings.report(UserError(error))
+        expected = known(device, descriptions.get(name))
+        if expected.readings is None:
+            continue
+        description = {"readings": expected.readings, "actions": expected.actions or {}}
+        for problem in wanted.layout.problems(name, description):
+            if name in descriptions:
+                warnings.append(problem)
+            else:
+                errors.report(problem.place.error(problem.message))
     return warnings
 
 
@@ -237,11 +236,11 @@ def check_names(wanted: Wanted) -> None:
     if not (has_history or wanted.layout.settings):
         return
     try:
-        with findings.on_trial():
-            rules = wanted.compiled_rules()
+        rules = wanted.compiled_rules()
     except UserError:
         return
     rule_objects = list(rules.objects) if rules else []
-    wanted.notes += check_layout(wanted, devices_of(wanted, rule_objects), rules)
+    devices = devices_of(wanted, rule_objects)
+    wanted.findings.extend(check_layout(wanted, devices, rules, wanted.findings))
     if wanted.page and has_history:
         _from_files(wanted, wanted.page, rule_objects).series()

@@ -10,10 +10,11 @@ from pathlib import Path
 
 import yaml
 
-from kube32.console import findings
+from kube32.console.errors import UserError
+from kube32.console.findings import FIRST_ERROR, Errors, Finding, Place
 from kube32.contract.data import load
 from kube32.formats.yaml_io import fields
-from kube32.formats.yaml_io.nodes import error_at
+from kube32.formats.yaml_io.nodes import error_at, line_of
 from kube32.model.objects import Obj
 from kube32.project import top_fields
 from kube32.project.files import DEVICES, ProjectFiles
@@ -29,13 +30,13 @@ _MOST_SUGGESTIONS = 20  # each compares a key with every Device
 
 @dataclass(slots=True)
 class Layout:
-    """`settings` and `places` have the fields and the file and line of each NAME, NAME.READING or sequence.
+    """`settings` and `places` have the fields and the place of each NAME, NAME.READING or sequence.
 
     `keys_of` has those keys by their NAME.
     """
 
     settings: dict[str, Obj] = field(default_factory=dict)
-    places: dict[str, str] = field(default_factory=dict)
+    places: dict[str, Place] = field(default_factory=dict)
     keys_of: dict[str, list[str]] = field(default_factory=dict)
 
     def hides(self, device: str, reading: str) -> bool:
@@ -49,8 +50,8 @@ class Layout:
         """Whether a reading is shown even if it is raw or diagnostic."""
         return self.settings.get(f"{device}.{reading}", {}).get("hidden") is False
 
-    def unknown_names(self, devices: Collection[str], sequences: Collection[str]) -> Iterator[str]:
-        """A message for each entry that is about none of these. Only the first ones suggest a name.
+    def unknown_names(self, devices: Collection[str], sequences: Collection[str]) -> Iterator[UserError]:
+        """An error for each entry that is about none of these. Only the first ones suggest a name.
 
         A Device wins a name that a sequence has too.
         """
@@ -70,16 +71,20 @@ class Layout:
                 problem = str(unknown(kind, name, names, "the project"))
             else:
                 problem = str(unknown("sequence", key, sequences, "the project"))
-            yield f"{self.places[key]}: {_FIELD}: {problem}"
+            yield self.places[key].error(f"{_FIELD}: {problem}")
         for key in (key for name in devices for key in self.keys_of.get(name, ())):
             if not _KEY.fullmatch(key):
-                yield f"{self.places[key]}: {_FIELD}: {reprlib.repr(key)} is neither DEVICE nor DEVICE.READING"
+                yield self.places[key].error(
+                    f"{_FIELD}: {reprlib.repr(key)} is neither DEVICE nor DEVICE.READING"
+                )
             elif "start" in self.settings[key]:
                 remedy = "rename the rule" if key in sequences else "remove start"
-                yield f"{self.places[key]}: {_FIELD}: start is for a sequence, and {key} names a Device; {remedy}"
+                yield self.places[key].error(
+                    f"{_FIELD}: start is for a sequence, and {key} names a Device; {remedy}"
+                )
 
-    def problems(self, device: str, description: Obj) -> Iterator[str]:
-        """A message for each entry of this Device that can have no effect."""
+    def problems(self, device: str, description: Obj) -> Iterator[Finding]:
+        """A warning for each entry of this Device that can have no effect."""
         readings, actions = description["readings"], description["actions"]
         buttons = [action for action, members in actions.items() if not members]
         controls = [*buttons, *actions.get("set", ())]
@@ -87,32 +92,36 @@ class Layout:
             place, row = self.places[key], key.partition(".")[2]
             has_control = row in controls if row else bool(controls)
             if row and row not in (*readings, *buttons):
-                yield f"{place}: {_FIELD}: {unknown('reading or button', row, [*readings, *buttons], device)}"
+                yield place.warning(
+                    f"{_FIELD}: {unknown('reading or button', row, [*readings, *buttons], device)}"
+                )
             elif self.settings[key].get("confirm") and not has_control:
-                yield f"{place}: {_FIELD}: {key} has no control that could ask first; remove confirm"
+                yield place.warning(f"{_FIELD}: {key} has no control that could ask first; remove confirm")
 
 
-def read(files: ProjectFiles) -> Layout:
+def read(files: ProjectFiles, errors: Errors = FIRST_ERROR) -> Layout:
     """It is empty if devices.yaml has no such field. Raises UserError."""
-    return top_fields.parsed(files, _FIELD, partial(_layout, files.folder / DEVICES)) or Layout()
+    return (
+        top_fields.parsed(files, _FIELD, partial(_layout, files.folder / DEVICES, errors), errors) or Layout()
+    )
 
 
-def _layout(file: Path, entries: yaml.Node) -> Layout:
+def _layout(file: Path, errors: Errors, entries: yaml.Node) -> Layout:
     layout = Layout()
-    for key, node in fields.mapping(entries, _FIELD).items():
-        with findings.tolerated():
-            layout.settings[key] = _settings(key, node)
-            layout.places[key] = f"{file}:{node.start_mark.line + 1}"
+    for key, node in fields.mapping(entries, _FIELD, errors=errors).items():
+        with errors.tolerated():
+            layout.settings[key] = _settings(key, node, errors)
+            layout.places[key] = Place(file, line_of(node))
             layout.keys_of.setdefault(key.partition(".")[0], []).append(key)
     return layout
 
 
-def _settings(key: str, node: yaml.Node) -> Obj:
+def _settings(key: str, node: yaml.Node, errors: Errors) -> Obj:
     if not key.isprintable():
         raise error_at(node, f"{_FIELD}: {reprlib.repr(key)} is not the name of a Device or a sequence")
     known = load("project.yaml")["fields"][_FIELD]["additionalProperties"]["properties"]
     settings: Obj = {}
-    for name, value in fields.mapping(node, f"the layout of {key}", known).items():
+    for name, value in fields.mapping(node, f"the layout of {key}", known, errors=errors).items():
         if name == "confirm":
             settings[name] = _confirm(value)
         elif known[name]["type"] == "boolean":

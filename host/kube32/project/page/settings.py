@@ -8,6 +8,7 @@ from pathlib import Path
 import yaml
 
 from kube32.console.errors import UserError
+from kube32.console.findings import FIRST_ERROR, Errors, Place
 from kube32.contract.data import load
 from kube32.formats.yaml_io import fields
 from kube32.formats.yaml_io.nodes import error_at
@@ -16,18 +17,22 @@ from kube32.page.objects import Password
 from kube32.project import top_fields
 from kube32.project.files import ProjectFiles
 
+MISSING_PASSWORD = (
+    f"the page needs a password; add {PASSWORD_VARIABLE}: 'VALUE' to secrets.yaml, "
+    'or write "page: public" for a read-only page without one'
+)
 _FIELD = "page"
 _SERIES = re.compile(r"[a-z0-9-]+(\.[\w-]+)?", re.ASCII)
 
 
 @dataclass(slots=True)
 class PageSettings:
-    """`place` is the file and line. `port` is as objects.service takes it. `history` is None for the default.
+    """`port` is as objects.service takes it. `history` is None for the default.
 
     The planner sets `password` once it knows the project's Secret.
     """
 
-    place: str = field(compare=False)
+    place: Place = field(compare=False)
     is_public: bool = False
     port: int | None = 0
     node: str = ""
@@ -35,21 +40,15 @@ class PageSettings:
     zone: str = ""
     password: Password | None = None
 
-    @property
-    def missing_password(self) -> str:
-        """The message for a page that needs a password and has none."""
-        return (
-            f"{self.place}: the page needs a password; add {PASSWORD_VARIABLE}: 'VALUE' to secrets.yaml, "
-            'or write "page: public" for a read-only page without one'
-        )
 
-
-def read(files: ProjectFiles) -> PageSettings | None:
+def read(files: ProjectFiles, errors: Errors = FIRST_ERROR) -> PageSettings | None:
     """None if the project has no page. Raises UserError."""
-    return top_fields.parsed(files, _FIELD, lambda node: _settings(node, files.settings[_FIELD].place))
+    return top_fields.parsed(
+        files, _FIELD, lambda node: _settings(node, files.settings[_FIELD].place, errors), errors
+    )
 
 
-def _settings(node: yaml.Node, place: str) -> PageSettings | None:
+def _settings(node: yaml.Node, place: Place, errors: Errors) -> PageSettings | None:
     if not isinstance(node, yaml.MappingNode):
         if node.value == "public":
             return PageSettings(place, is_public=True)
@@ -57,7 +56,7 @@ def _settings(node: yaml.Node, place: str) -> PageSettings | None:
             raise error_at(node, "page must be true, false, public, or a mapping such as {port: 30080}")
         return PageSettings(place) if is_wanted else None
     known = load("project.yaml")["fields"][_FIELD]["anyOf"][-1]["properties"]
-    given = fields.mapping(node, _FIELD, known)
+    given = fields.mapping(node, _FIELD, known, errors=errors)
     settings = PageSettings(place, fields.flag(given.get("public"), "public", False))
     if "port" in given:
         settings.port = fields.whole(

@@ -4,13 +4,14 @@ import re
 from pathlib import Path
 
 from kube32.console.errors import UserError
+from kube32.console.findings import Errors, Finding
 from kube32.contract import NAMES
 from kube32.contract.devices import DRIVERS
 from kube32.formats.quantity import parse as parse_quantity
 from kube32.model.objects import Obj, name_of
-from kube32.operations.objects import warn
 from kube32.project import drivers
 from kube32.project.python import callbacks, installing, topics, wiring
+from kube32.python.analysis import certainty
 from kube32.python.heap import limits
 from kube32.python.program import Program
 
@@ -26,8 +27,8 @@ _ONLY_PODS = (
 )
 
 
-def resolve(device: Obj, folder: Path) -> Program:
-    """Completes the spec in place, and returns its driver, which is a file of the project. Raises UserError."""
+def resolve(device: Obj, folder: Path, errors: Errors) -> tuple[Program, list[Finding]]:
+    """Completes the spec in place, and returns its driver, which is a file of the project, and the warnings."""
     driver = device["spec"]["driver"]
     for field in ("image", "python"):
         if field in device["spec"]:
@@ -38,14 +39,15 @@ def resolve(device: Obj, folder: Path) -> Program:
     is_reserved = label in DRIVERS and not DRIVERS[label].get("yields_to_image")
     device["spec"]["driver"] = f"{label}-py" if is_reserved else label
     own_lists = topics.lists_in(device)
-    run_program(device, program := installing.read(folder / driver, folder))
+    run_program(device, program := installing.read(folder / driver, folder, errors))
     callbacks.add_setting(device, program)
     device["spec"].setdefault("memory", installing.default_memory(program, is_device=True))
     findings = wiring.warnings(device, program.needs) + topics.warnings(device, program.needs, own_lists)
-    for warning in installing.graded(program, findings):
-        warn(warning)
-    drivers.settle_memory(device, name_of(device), installing._minimum_for(program, is_device=True))
-    return program
+    findings = certainty.graded(findings, program.certain_places, errors)
+    findings += drivers.settle_memory(
+        device, name_of(device), installing._minimum_for(program, is_device=True)
+    )
+    return program, [*findings, *program.warnings]
 
 
 def _form_for(device: Obj, program: Program) -> Program:

@@ -1,11 +1,11 @@
 """Reads a Python program, and finds its code, image and memory limit in an object."""
 
 import re
-from collections.abc import Iterable
 from dataclasses import replace
 from pathlib import Path
 
 from kube32.console.errors import UserError
+from kube32.console.findings import FIRST_ERROR, Errors
 from kube32.contract import NAMES
 from kube32.formats.quantity import whole_quantity
 from kube32.model.objects import (
@@ -16,7 +16,6 @@ from kube32.model.objects import (
 from kube32.project import manifests
 from kube32.project.python import settings as python_settings
 from kube32.python import program, runtime
-from kube32.python.analysis import certainty
 from kube32.python.heap import limits
 from kube32.python.packing import archive
 from kube32.python.program import Program
@@ -31,10 +30,10 @@ _RUNTIME_IMAGE = re.compile(
 )
 
 
-def read(file: Path, folder: Path | None = None) -> Program:
+def read(file: Path, folder: Path | None = None, errors: Errors = FIRST_ERROR) -> Program:
     """As program.read, and checks the size. The project is in `folder`, or beside the file. Raises UserError."""
-    settings = python_settings.read(folder or file.parent)
-    found = program.read(file, settings=settings)
+    settings = python_settings.read(folder or file.parent, errors)
+    found = program.read(file, settings=settings, errors=errors)
     if (size := len(archive.program(found.modules))) > PROGRAM_CHARS:
         largest = max(found.modules, key=lambda name: len(found.modules[name]))
         raise UserError(
@@ -44,11 +43,6 @@ def read(file: Path, folder: Path | None = None) -> Program:
             file=file,
         )
     return found
-
-
-def graded(found: Program, findings: Iterable[str]) -> list[str]:
-    """As certainty.graded, for the findings that depend on more than the code. Raises UserError."""
-    return certainty.graded(findings, found.certain_places)
 
 
 def default_memory(found: Program, *, is_device: bool) -> str:

@@ -6,6 +6,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from kube32.console.errors import UserError
+from kube32.console.findings import FIRST_ERROR, Errors, Finding
 from kube32.contract import ABI, CONSTANTS, NAMES
 from kube32.formats.user_files import read_once
 from kube32.model.objects import Obj, name_of
@@ -17,6 +18,7 @@ from kube32.project.modules import Needs, check_name, read_module
 from kube32.project.python import callbacks, devices, installing, topics, volumes, wiring
 from kube32.project.source import Project
 from kube32.python import runtime
+from kube32.python.analysis import certainty
 from kube32.python.heap import limits
 from kube32.python.packing import archive
 from kube32.python.program import MAIN, Program
@@ -76,11 +78,11 @@ class Script:
             self.has_default_memory |= "memory" not in plan.main["spec"]
             plan.main["spec"].setdefault("memory", default)
 
-    def warnings(self, plan: project_program.Program) -> list[str]:
+    def warnings(self, plan: project_program.Program, errors: Errors) -> list[Finding]:
         """What the code needs and its objects do not grant."""
         needs = self.program.needs
         findings = wiring.warnings(plan.main, needs) + topics.warnings(plan.main, needs, self.own_lists)
-        return installing.graded(self.program, findings)
+        return certainty.graded(findings, self.program.certain_places, errors)
 
 
 @read_once()
@@ -96,9 +98,10 @@ def _read(
     name: str,
     flags: manifests.PodFlags,
     device_names: tuple[str, ...] = (),
+    errors: Errors = FIRST_ERROR,
 ) -> project_program.Program:
     project = Project(folder)
-    program = installing.read(files_of(folder).program or folder / MAIN)
+    program = installing.read(files_of(folder).program or folder / MAIN, errors=errors)
     objects = project.manifests
     if objects and name:
         raise UserError(f"{folder / MANIFEST} already sets the name: omit --name")
@@ -114,7 +117,7 @@ def _read(
     plan = project_program.Program("", file, *read_module(file), flags, objects, main, False, script)
     plan.name = check_name(name_of(main)) if objects else ""
     if program.has_sockets and main.get("kind") != "Device":
-        settings = project_program.socket_settings(plan, socket_settings.read(folder))
+        settings = project_program.socket_settings(plan, socket_settings.read(folder, errors))
         has_routes = "kube32.route" in program.needs.names
         plan.sockets = sockets.for_python(settings, program.needs.sockets, has_routes=has_routes)
     if objects:
@@ -123,7 +126,7 @@ def _read(
         project_program.use_default_objects(plan, name)
     else:
         plan.folder_name = re.sub(r"[\s_.]+", "-", folder.resolve().name.lower())
-        project_program.use_default_objects(plan, device_file.project_name(folder))
+        project_program.use_default_objects(plan, device_file.project_name(folder, errors))
     return plan
 
 

@@ -9,8 +9,8 @@ from pathlib import Path
 
 import yaml
 
-from kube32.console import findings
 from kube32.console.errors import UserError
+from kube32.console.findings import FIRST_ERROR, Errors
 from kube32.formats.text_files import TextError
 from kube32.formats.user_files import file_at
 from kube32.formats.yaml_io import fields
@@ -34,15 +34,15 @@ _UPGRADE_STEPS = {
 }
 
 
-def read(folder: Path) -> Settings:
+def read(folder: Path, errors: Errors = FIRST_ERROR) -> Settings:
     """Reports each mistake in the settings. Raises UserError."""
     files = files_of(folder)
     for problem in files.problems():
-        findings.report(UserError(problem))
+        errors.report(problem)
     if setting := files.settings.get("defaults"):
-        check_defaults(f"{setting.place}: defaults", str(setting.node.value))
-    zone = parsed(files, "timezone", reader._zone) or zone_in(files[RULES])
-    data = parsed(files, "files", partial(_files, folder))
+        check_defaults("defaults", str(setting.node.value), errors.at(setting.place))
+    zone = parsed(files, "timezone", reader._zone, errors) or zone_in(files[RULES])
+    data = parsed(files, "files", partial(_files, folder), errors)
     is_unread = files.has_unread_settings or ("files" in files.settings and data is None)
     return Settings(
         zones._hex_table_of(zone) if zone else "",
@@ -51,18 +51,18 @@ def read(folder: Path) -> Settings:
         files.value("callbacks"),
         is_unread,
         zones._names_of(zone) if zone else {},
-        socket_settings.read(folder).wants_sockets,
+        socket_settings.read(folder, errors).wants_sockets,
         files.value("broker"),
     )
 
 
-def check_defaults(subject: str, value: str) -> None:
-    """Reports a line or a label that asks for another behavior than today's. `subject` is its place and its name."""
+def check_defaults(subject: str, value: str, errors: Errors) -> None:
+    """Reports a line or a label that asks for another behavior than today's. `subject` names it."""
     if step := _UPGRADE_STEPS.get(value):
         advice = f"remove it, and {step}. CHANGELOG.md lists all upgrade steps"
-        findings.report(UserError(f"{subject} selects the behavior of {value}, which is gone; {advice}"))
+        errors.report(UserError(f"{subject} selects the behavior of {value}, which is gone; {advice}"))
     elif value != _CURRENT_DEFAULTS:
-        findings.report(UserError(f"{subject} selects nothing, because all projects behave alike; remove it"))
+        errors.report(UserError(f"{subject} selects nothing, because all projects behave alike; remove it"))
 
 
 def _files(folder: Path, node: yaml.Node) -> dict[str, bytes]:

@@ -1,6 +1,6 @@
 """Grants a Python pod the topics that its code names, and warns of each topic that the code computes."""
 
-from kube32.console.findings import Note
+from kube32.console.findings import Finding
 from kube32.contract import NAMES
 from kube32.model import topics
 from kube32.model.objects import Obj, spec_of
@@ -40,7 +40,7 @@ def lists_in(obj: Obj) -> frozenset[str]:
     return frozenset(spec_of(obj) if obj["kind"] == "Device" else _annotations_of(obj))
 
 
-def warnings(obj: Obj, needs: Needs, own_lists: frozenset[str]) -> list[str]:
+def warnings(obj: Obj, needs: Needs, own_lists: frozenset[str]) -> list[Finding]:
     """Names each call with a computed topic, unless the user has listed topics, in the manifest or by an option.
 
     Beside a granted topic it is only a note, because the call may compute that one.
@@ -48,7 +48,7 @@ def warnings(obj: Obj, needs: Needs, own_lists: frozenset[str]) -> list[str]:
     if obj["kind"] == "Device":
         calls = [] if _INPUTS in own_lists else needs.unknown_topics
         return [
-            Note(f"{place}: cannot resolve the Device of {text}; list it in inputs: [NAME]")
+            place.note(f"cannot resolve the Device of {text}; list it in inputs: [NAME]")
             for place, text in calls
         ]
     known = {NAMES.ann_topics: needs.topics, NAMES.ann_mqtt_publish: needs.mqtt_topics}
@@ -56,6 +56,6 @@ def warnings(obj: Obj, needs: Needs, own_lists: frozenset[str]) -> list[str]:
     for (place, _), key in needs.unknown_topics.items():
         granted = _listed(_annotations_of(obj), key)
         if key not in own_lists and known[key].issuperset(granted):
-            message = f"{place}: this topic is not a literal, so list it in the pod's annotation {key}"
-            found.append(Note(message) if granted else message)
+            message = f"this topic is not a literal, so list it in the pod's annotation {key}"
+            found.append(place.note(message) if granted else place.warning(message))
     return found

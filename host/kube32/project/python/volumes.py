@@ -6,12 +6,14 @@ from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 
+from kube32.console.findings import Errors, Finding, Place, Severity
 from kube32.contract import NAMES
 from kube32.model.objects import Obj, name_of
 from kube32.project import manifests
 from kube32.project.files import DEVICES
+from kube32.project.left_out import warning_about
 from kube32.project.python import installing
-from kube32.python.analysis.certainty import Failure
+from kube32.python.analysis import certainty
 from kube32.python.analysis.opens import Open
 from kube32.python.packing import optional
 from kube32.python.program import Program
@@ -66,12 +68,12 @@ def keep_versions_apart(obj: Obj, program: Program, stored: Obj) -> None:
         manifests.avoid_rolling_update(obj, is_node_small=True)
 
 
-def warnings(obj: Obj, program: Program, folder: Path) -> list[str]:
-    """For a workload or Device of the project in `folder`. Raises UserError for a call that is certain to fail."""
+def warnings(obj: Obj, program: Program, folder: Path, errors: Errors) -> list[Finding]:
+    """For a workload or Device of the project in `folder`. Reports each call that is certain to fail."""
     pod = manifests.pod_of(obj)
     mounts, root = _paths_of(pod, name_of(obj)) if pod else ([_PROGRAM], "")
     remedy = f'add the line "storage: true" to {DEVICES}' if pod else "a Device can only read data files"
-    found: dict[str, str] = {}
+    found: dict[Place, Finding] = {}
     for call in program.needs.opens:
         if any(map(call.is_below, mounts)) or _may_read_deployed(call, program, mounts):
             continue
@@ -79,13 +81,17 @@ def warnings(obj: Obj, program: Program, folder: Path) -> list[str]:
         has_storage = root and (is_plain or optional.FILESYSTEM in program.library)
         if call.only_reads and call.is_known and _is_file(folder / call.name):
             problem = f'{call.name} is not deployed; add "files: [{call.name}]" to {DEVICES}'
-            kind = str if has_storage else Failure  # the program may have stored a copy
-            found[call.place] = kind(f"{call.place}: {problem}")
+            severity = (
+                Severity.WARNING if has_storage else Severity.ERROR
+            )  # the program may have stored a copy
+            found[call.place] = call.place.finding(severity, problem)
         elif not has_storage and program.settings.storage is not False:
             may_be_mounted = not call.is_known and any(mount.startswith(call.path) for mount in mounts)
-            kind = str if may_be_mounted else Failure
-            found.setdefault(call.place, kind(f"{call.place}: {call.text} has no storage; {remedy}"))
-    return installing.graded(program, found.values())
+            severity = Severity.WARNING if may_be_mounted else Severity.ERROR
+            found.setdefault(
+                call.place, call.place.finding(severity, f"{call.text} has no storage; {remedy}")
+            )
+    return certainty.graded(found.values(), program.certain_places, errors)
 
 
 def _is_file(path: Path) -> bool:
@@ -103,7 +109,7 @@ def _may_read_deployed(call: Open, program: Program, mounts: list[str]) -> bool:
     return may_be_mounted or any(name.startswith(call.name) for name in program.settings.files)
 
 
-def left_out(folder: Path, programs: list[Program]) -> list[str]:
+def left_out(folder: Path, programs: list[Program]) -> list[Finding]:
     """A warning that names the unlisted data files, if some code may read a file."""
     listed = {name for program in programs for name in program.settings.files}
     reads = [call for program in programs for call in program.needs.opens if call.only_reads]
@@ -113,9 +119,8 @@ def left_out(folder: Path, programs: list[Program]) -> list[str]:
     names = [name if name.isprintable() else ascii(name) for name in _data_in(folder) if name not in named]
     if not names:
         return []
-    shown = ", ".join(str(folder / name) for name in names[:8]) + " and others" * bool(names[8:])
     advice = f'to deploy a data file, list it in {DEVICES}, as in "files: [{names[0]}]"'
-    return [f"{shown} {'are' if names[1:] else 'is'} left out: {advice}"]
+    return [warning_about([folder / name for name in names], advice, most=8)]
 
 
 def _data_in(folder: Path) -> Iterator[str]:

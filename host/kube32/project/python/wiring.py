@@ -5,11 +5,12 @@ from contextlib import ExitStack
 from pathlib import Path
 
 from kube32.console.errors import UserError
+from kube32.console.findings import Finding
 from kube32.contract import NAMES
 from kube32.model.hardware.requests import ANNOTATION_PREFIX, FAMILIES
 from kube32.model.objects import Obj, name_of, spec_of
 from kube32.project import manifests
-from kube32.python.analysis.certainty import Failure
+from kube32.python.analysis.certainty import failure
 from kube32.python.analysis.hardware import PIN_ROLES
 from kube32.python.analysis.needs import Needs
 
@@ -181,14 +182,15 @@ def _merge_bus(device: Obj, bus: str, settings: dict[str, int], file: Path) -> N
             raise UserError(f"{name_of(device)}: {field}.{key} is {own[key]}, but {file.name} uses {value}")
 
 
-def warnings(main: Obj, needs: Needs) -> list[str]:
+def warnings(main: Obj, needs: Needs) -> list[Finding]:
     """Names the calls that will not get their hardware."""
-    problem = needs.transmitter_place and _transmitter_problem(main, needs)
-    failures = [Failure(f"{needs.transmitter_place}: {problem}")] if problem else []
-    return [*failures, *_ungranted(main, needs)]
+    found = _ungranted(main, needs)
+    if needs.transmitter_place and (problem := _transmitter_problem(main, needs)):
+        found.insert(0, failure(needs.transmitter_place, problem))
+    return found
 
 
-def _ungranted(main: Obj, needs: Needs) -> list[str]:
+def _ungranted(main: Obj, needs: Needs) -> list[Finding]:
     """Names each call whose hardware is not known, unless the user has granted some of that kind."""
     pod, spec = manifests.pod_of(main), spec_of(main)
     if pod:
@@ -205,5 +207,5 @@ def _ungranted(main: Obj, needs: Needs) -> list[str]:
             place = f"the annotation {NAMES.ann_rmt_tx}" if pod else "hardware.rmt-tx of the Device"
             advice = f"pin=N,carrier=HZ,duty=PERCENT in {place}"
         if not any(name.startswith(resource[:3]) for name in granted):
-            found.append(f"{problem}; grant it with {advice}")
+            found.append(problem.place.warning(f"{problem.message}; grant it with {advice}"))
     return found

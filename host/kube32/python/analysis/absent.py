@@ -5,7 +5,8 @@ import difflib
 from collections.abc import Collection, Iterator, Mapping
 from pathlib import Path
 
-from kube32.python.analysis.certainty import Failure
+from kube32.console.findings import Finding, Place
+from kube32.python.analysis.certainty import failure
 from kube32.python.analysis.module_names import canonical, names_of
 from kube32.python.source.loader import imports_in, is_main_test
 
@@ -26,7 +27,7 @@ _ADVICE = {
 }
 
 
-def findings(trees: Mapping[Path, ast.Module], main: Path, own_modules: Collection[str]) -> Iterator[Failure]:
+def findings(trees: Mapping[Path, ast.Module], main: Path, own_modules: Collection[str]) -> Iterator[Finding]:
     """One for the first use of each name in a file. The installed packages in `lib` are not the user's to fix."""
     provided = {name for tree in trees.values() for name in _tested_or_set(tree)}
     for file, tree in trees.items():
@@ -37,7 +38,7 @@ def findings(trees: Mapping[Path, ast.Module], main: Path, own_modules: Collecti
             if name.rpartition(".")[2] not in provided:
                 lines.setdefault(name, line)
         yield from (
-            Failure(f"{file}:{line}: a pod has no {name}{_remedy(name)}") for name, line in lines.items()
+            failure(Place(file, line), f"a pod has no {name}{_remedy(name)}") for name, line in lines.items()
         )
 
 

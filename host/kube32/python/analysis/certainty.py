@@ -1,47 +1,45 @@
 """Makes a finding about failing code an error if its line is certain to run, and otherwise a warning."""
 
 import ast
-import re
 from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Mapping
+from dataclasses import replace
 from pathlib import Path
 
-from kube32.console import findings as console_findings
-from kube32.console.errors import UserError
+from kube32.console.findings import Errors, Finding, Place, Severity
 from kube32.python.source.loader import is_main_test
 
-_PLACE = re.compile(r".*?:\d+(?=: )")
 _CONDITIONAL = (ast.BoolOp, ast.IfExp, ast.Lambda, ast.comprehension)
 _EXITS = {"exit", "reset", "soft_reset"}
 _CALL_DEPTH = 20
 _Function = ast.FunctionDef | ast.AsyncFunctionDef
 
 
-class Failure(str):
-    """The text of a finding about a line that fails whenever it runs. It starts with FILE:LINE."""
+def failure(place: Place, message: str) -> Finding:
+    """For a line that fails whenever it runs. `graded` decides whether it stays an error."""
+    return place.finding(Severity.ERROR, message)
 
-    __slots__ = ()
 
-
-def graded(findings: Iterable[str], certain: Collection[str]) -> list[str]:
-    """Reports each Failure at one of the `certain` places as an error, and returns the rest. Raises UserError."""
-    warnings = []
-    for text in findings:
-        place = _PLACE.match(text)
-        if isinstance(text, Failure) and place and place[0] in certain:
-            console_findings.report(UserError(str(text), 1))
+def graded(findings: Iterable[Finding], certain: Collection[Place], errors: Errors) -> list[Finding]:
+    """Reports each `failure` at one of the `certain` places, and returns the rest, with the others as warnings."""
+    rest = []
+    for finding in findings:
+        if finding.severity is not Severity.ERROR:
+            rest.append(finding)
+        elif finding.place in certain:
+            errors.report(finding.place.error(finding.message, 1))
         else:
-            warnings.append(text)
-    return warnings
+            rest.append(replace(finding, severity=Severity.WARNING))
+    return rest
 
 
-def places_in(trees: Mapping[Path, ast.Module], first: Collection[Path]) -> frozenset[str]:
-    """Each FILE:LINE that runs at every start, and whose exception nothing catches.
+def places_in(trees: Mapping[Path, ast.Module], first: Collection[Path]) -> frozenset[Place]:
+    """Each line that runs at every start, and whose exception nothing catches.
 
     `trees` are the files that always run. The `first` ones run as `__main__`.
     """
     return frozenset(
-        f"{file}:{line}"
+        Place(file, line)
         for file, tree in trees.items()
         for line in _File(tree, is_main=file in first).lines()
     )

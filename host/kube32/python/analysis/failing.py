@@ -5,8 +5,9 @@ from collections.abc import Collection, Iterator
 from functools import cache
 from pathlib import Path
 
+from kube32.console.errors import UserError
+from kube32.console.findings import Finding, Place, Severity
 from kube32.python.analysis.advice import advice_for
-from kube32.python.analysis.certainty import Failure
 from kube32.python.analysis.values import Call, Named, Values, one
 from kube32.python.packing import library
 
@@ -14,10 +15,10 @@ _LEAST_PERIOD_MS = 1  # as in machine/_timer.py
 _PERIODIC: tuple[Values, ...] = (frozenset(), one(1), one(Named("machine.Timer.PERIODIC")))
 
 
-def of_call(name: str, call: Call, *, is_driver: bool) -> str:
-    """The finding, or "". `name` is that of the function, as `Flow.calls` has it."""
+def of_call(name: str, call: Call, *, is_driver: bool) -> Finding | None:
+    """As certainty.failure. `name` is that of the function, as `Flow.calls` has it."""
     if not call.is_live or name == "machine.RTC":
-        return ""
+        return None
     if name.startswith("machine.") and (advice := _missing_from_machine().get(name.removeprefix("machine."))):
         cause = f"a pod has no {name}: {advice}"
     elif name == "_thread.start_new_thread" and is_driver:
@@ -25,9 +26,9 @@ def of_call(name: str, call: Call, *, is_driver: bool) -> str:
     elif name in ("machine.Timer", "?.init") and _is_too_fast(call):
         cause = f"a periodic Timer needs a period of at least {_LEAST_PERIOD_MS} ms"
     else:
-        return ""
-    kind = str if name == "?.init" else Failure  # the object may be no Timer
-    return kind(f"{call.place}: this call always fails, because {cause}")
+        return None
+    severity = Severity.WARNING if name == "?.init" else Severity.ERROR  # the object may be no Timer
+    return call.place.finding(severity, f"this call always fails, because {cause}")
 
 
 @cache
@@ -49,13 +50,15 @@ def _is_too_fast(call: Call) -> bool:
     return is_short and call.get(None, "mode") in _PERIODIC
 
 
-def of_imports(file: Path, tree: ast.Module, modules: Collection[str]) -> Iterator[str]:
-    """A message for each top-level `try` whose import and whose fallback both name none of the `modules`."""
+def of_imports(file: Path, tree: ast.Module, modules: Collection[str]) -> Iterator[UserError]:
+    """An error for each top-level `try` whose import and whose fallback both name none of the `modules`."""
     for node in tree.body:
         match node:
             case ast.Try(body=[first, *_], handlers=[ast.ExceptHandler(body=[fallback, *_])]):
                 if _missing_in(first, modules) and (name := _missing_in(fallback, modules)):
-                    yield (f"{file}:{fallback.lineno}: there is no module {name}; {advice_for(name)}")
+                    yield Place(file, fallback.lineno).error(
+                        f"there is no module {name}; {advice_for(name)}", 1
+                    )
 
 
 def _missing_in(statement: ast.stmt, modules: Collection[str]) -> str:

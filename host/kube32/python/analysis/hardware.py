@@ -127,7 +127,7 @@ class Hardware:
     def _unresolved(self, call: Call, subject: str, resource: str) -> None:
         if call.is_live:
             self._needs.unresolved.setdefault(
-                f"{call.place}: cannot resolve {subject} of {call.text}", resource
+                call.place.warning(f"cannot resolve {subject} of {call.text}"), resource
             )
 
     def _pins(self, call: Call, values: Values, resource: str = "gpio-N") -> set[object]:

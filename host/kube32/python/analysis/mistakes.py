@@ -6,7 +6,9 @@ from collections.abc import Iterator
 from contextlib import suppress
 from pathlib import Path
 
-from kube32.python.analysis.certainty import Failure
+from kube32.console.errors import UserError
+from kube32.console.findings import Finding, Place
+from kube32.python.analysis.certainty import failure
 from kube32.python.packing import library
 
 
@@ -20,8 +22,8 @@ def package_names(package: str) -> list[str]:
     ]
 
 
-def unknown_names(file: Path, tree: ast.Module) -> Iterator[str]:
-    """A message for each name that the top level imports from kube32, and that does not exist."""
+def unknown_names(file: Path, tree: ast.Module) -> Iterator[Finding]:
+    """A finding for each name that the top level imports from kube32, and that does not exist."""
     for node in tree.body:
         if isinstance(node, ast.ImportFrom) and (node.module, node.level) == ("kube32", 0):
             known = package_names("kube32")
@@ -30,31 +32,33 @@ def unknown_names(file: Path, tree: ast.Module) -> Iterator[str]:
                     advice = "".join(
                         f"; did you mean {close}?" for close in difflib.get_close_matches(name, known, 1)
                     )
-                    yield Failure(f"{file}:{node.lineno}: kube32 has no {name}{advice}")
+                    yield failure(Place(file, node.lineno), f"kube32 has no {name}{advice}")
 
 
-def stars_after_keywords(file: Path, tree: ast.Module) -> Iterator[str]:
+def stars_after_keywords(file: Path, tree: ast.Module) -> Iterator[Finding]:
     """A finding for each call like `f(key=1, *items)`, in which MicroPython 1.25 takes the keyword for a value."""
     for call in ast.walk(tree):
         if not (isinstance(call, ast.Call) and call.keywords and call.args):
             continue
         star, keyword = call.args[-1], call.keywords[0]
         if (star.lineno, star.col_offset) > (keyword.lineno, keyword.col_offset):
-            yield Failure(
-                f"{file}:{star.lineno}: MicroPython passes wrong arguments if {ast.unparse(star)} follows a "
-                "keyword argument; put it before the keywords"
+            yield failure(
+                Place(file, star.lineno),
+                f"MicroPython passes wrong arguments if {ast.unparse(star)} follows a "
+                "keyword argument; put it before the keywords",
             )
 
 
-def colons_in_f_strings(file: Path | str, tree: ast.Module) -> Iterator[str]:
-    """A message for each expression of an f-string that MicroPython ends at a colon."""
+def colons_in_f_strings(file: Path, tree: ast.Module) -> Iterator[UserError]:
+    """An error for each expression of an f-string that MicroPython ends at a colon."""
     for node in ast.walk(tree):
         if isinstance(node, ast.FormattedValue):
             with suppress(RecursionError, ValueError):
                 if _has_exposed_colon(expression := ast.unparse(node.value)):
-                    yield (
-                        f"{file}:{node.lineno}: SyntaxError: MicroPython takes the colon in this f-string's "
-                        f"expression for the start of a format; assign {expression} to a variable first"
+                    yield Place(file, node.lineno).error(
+                        f"SyntaxError: MicroPython takes the colon in this f-string's "
+                        f"expression for the start of a format; assign {expression} to a variable first",
+                        1,
                     )
 
 
@@ -68,8 +72,8 @@ def _has_exposed_colon(expression: str) -> bool:
     return False
 
 
-def routes_without_request(file: Path, tree: ast.Module) -> Iterator[str]:
-    """A message for each function that `route` decorates directly, and that takes too few arguments."""
+def routes_without_request(file: Path, tree: ast.Module) -> Iterator[Finding]:
+    """A finding for each function that `route` decorates directly, and that takes too few arguments."""
     for node in ast.walk(tree):
         match node:
             case ast.FunctionDef(
@@ -85,4 +89,4 @@ def routes_without_request(file: Path, tree: ast.Module) -> Iterator[str]:
                 given = node.args
                 if not (given.vararg or given.kwarg) and len(given.args + given.kwonlyargs) < len(wanted):
                     header = f"def {node.name}({', '.join(wanted)})"
-                    yield Failure(f"{file}:{node.lineno}: each request will fail: write {header}")
+                    yield failure(Place(file, node.lineno), f"each request will fail: write {header}")

@@ -9,8 +9,8 @@ from dataclasses import dataclass, field
 from functools import cache
 from pathlib import Path
 
-from kube32.console import findings
 from kube32.console.errors import UserError
+from kube32.console.findings import FIRST_ERROR, Errors, Finding, Place
 from kube32.contract import NAMES
 from kube32.python.analysis import clients, failing, socket_calls, urls, uses
 from kube32.python.analysis import hardware as analysis_hardware
@@ -42,9 +42,7 @@ _SUBSCRIBERS = ("kube32.on", "kube32.mqtt.subscribe", "<on_reading>")
 
 @dataclass(slots=True)
 class Needs:
-    """`buses` has the known settings of each, by a name such as uart-1. `unknown` has the first place
-    of a topic that is no constant, by the annotation that must list it.
-    """
+    """`buses` has the known settings of each, by a name such as uart-1."""
 
     names: set[str] = field(default_factory=set)
     grants: set[str] = field(default_factory=set)
@@ -56,12 +54,11 @@ class Needs:
     analog: set[int] = field(default_factory=set)
     buses: dict[str, dict[str, int]] = field(default_factory=dict)
     paths: set[str] = field(default_factory=set)
-    unknown: dict[str, str] = field(default_factory=dict)
     bus_pins: dict[str, set[int]] = field(default_factory=dict)
     """All pins that the program passes to each bus."""
     timed_pins: set[str] = field(default_factory=set)
     """Those that it passes to time_pulse_us, or "all"."""
-    unresolved: dict[str, str] = field(default_factory=dict)
+    unresolved: dict[Finding, str] = field(default_factory=dict)
     """Describes each call with unknown hardware, with the kind of resource that it needs."""
     variables: frozenset[str] | None = None
     """The environment variables that it reads. None if they are unknown."""
@@ -71,20 +68,20 @@ class Needs:
     """Where a driver with a measurement reports that it has nothing new."""
     transmitter: dict[str, int] = field(default_factory=dict)
     """The carrier and the duty of an RMT whose pin is one of the Device's."""
-    transmitter_place: str = ""
+    transmitter_place: Place | None = None
     """Where it first creates an RMT."""
     opens: list[analysis_opens.Open] = field(default_factory=list)
     """All that live code may open. Only those in `paths` get a PVC without a setting."""
-    unknown_topics: dict[tuple[str, str], str] = field(default_factory=dict)
+    unknown_topics: dict[tuple[Place, str], str] = field(default_factory=dict)
     """The place and the text of each call whose topic is no constant, with the annotation that must list it."""
-    unknown_devices: list[tuple[str, str]] = field(default_factory=list)
+    unknown_devices: list[tuple[Place, str]] = field(default_factory=list)
     """The place and the text of each call of Device whose name is no constant."""
     requests: list[urls.Request] = field(default_factory=list)
-    dropped_pins: dict[tuple[str, int], None] = field(default_factory=dict)
+    dropped_pins: dict[tuple[Place, int], None] = field(default_factory=dict)
     """The place and the number of each pin that no chip has, in the order of the calls."""
     pwm: tuple[int, frozenset[int]] = (0, frozenset())
     """The number of PWM outputs that it certainly uses, and their known frequencies."""
-    failing_calls: dict[str, None] = field(default_factory=dict)
+    failing_calls: dict[Finding, None] = field(default_factory=dict)
     """A finding for each call that always fails, except in the installed packages."""
     sockets: SocketUse = field(default_factory=SocketUse)
     has_default_spi_pins: bool = False
@@ -105,6 +102,7 @@ def needs_of(
     *,
     data_files: Collection[str] | None = (),
     settings: Settings | None = None,
+    errors: Errors = FIRST_ERROR,
 ) -> Needs:
     """`data_files` is None if any file may be one. Raises UserError for code that cannot work in a pod."""
     settings = settings or Settings()
@@ -129,7 +127,7 @@ def needs_of(
         hardware.note(name, call)
         if name == "kube32.driver.readings":
             needs.silence = analysis_silence.place_of(call, trees[call.file])
-        with findings.tolerated():
+        with errors.tolerated():
             if not (settings.has_own_broker and name.startswith(_CLIENTS)):
                 _note(needs, name, call)
             if name in ("builtins.open", "io.open") and _names_its_path(call, parameters_in(call.file)):
@@ -182,7 +180,6 @@ def _texts(values: Values) -> set[str]:
 
 def _topics(needs: Needs, call: Call, values: Values, annotation: str, prefix: str = "") -> set[str]:
     if call.is_live and not all(isinstance(value, str | bytes) for value in values):
-        needs.unknown.setdefault(annotation, call.place)
         needs.unknown_topics[call.place, call.text] = annotation
     return {prefix + text for text in _texts(values)}
 
@@ -207,7 +204,7 @@ def _note(needs: Needs, name: str, call: Call) -> None:
         case "<async>":
             for each in (value.name for value in call.get(0, "") if isinstance(value, Named)):
                 if each in ("kube32.route", "kube32.driver.action", "kube32.driver.output"):
-                    raise UserError(f"{call.place}: a function for {each} cannot be async", 1)
+                    raise call.place.error(f"a function for {each} cannot be async", 1)
 
 
 def _names_its_path(call: Call, parameters: set[str]) -> bool:
@@ -227,8 +224,8 @@ def _open(needs: Needs, call: Call, folder: Path, data_files: Collection[str] | 
         if "\0" in path or (is_listed and analysis_opens.only_reads(call)):
             continue
         if not path.startswith("/") and reads and not is_listed and (folder / path).is_file():
-            raise UserError(
-                f"{call.place}: only the project's Python files are deployed, not {path}: "
+            raise call.place.error(
+                f"only the project's Python files are deployed, not {path}: "
                 f'add "files: [{analysis_opens.name_of(path)}]" to devices.yaml',
                 1,
             )

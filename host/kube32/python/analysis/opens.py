@@ -5,6 +5,7 @@ import posixpath
 import re
 from dataclasses import dataclass
 
+from kube32.console.findings import Place
 from kube32.python.analysis.values import Call
 
 FUNCTIONS = ("builtins.open", "io.open", "uio.open", "os.mkdir", "uos.mkdir")
@@ -14,7 +15,7 @@ FUNCTIONS = ("builtins.open", "io.open", "uio.open", "os.mkdir", "uos.mkdir")
 class Open:
     """Unless `is_known`, `path` is only the start of a computed path, and may be empty."""
 
-    place: str
+    place: Place
     text: str
     path: str
     is_known: bool

@@ -2,12 +2,14 @@
 
 from dataclasses import dataclass, field
 
+from kube32.console.findings import Place
+
 
 @dataclass(frozen=True, slots=True)
 class Address:
     """That of one call. `host` is "" and `port` is 0 if they are not constants."""
 
-    place: str
+    place: Place
     text: str
     host: str
     port: int
@@ -18,7 +20,7 @@ class Address:
 class SocketUse:
     """Only live code counts."""
 
-    first_place: str = ""
+    first_place: Place | None = None
     """Where it first opens a socket, or "" if it opens none."""
     has_streams: bool = False
     """Whether it calls asyncio's start_server or open_connection."""
@@ -27,5 +29,5 @@ class SocketUse:
     """The destinations of connect, sendto and open_connection."""
     has_tls: bool = False
     """Whether a call may start TLS as a client."""
-    tls_servers: list[str] = field(default_factory=list)
+    tls_servers: list[Place] = field(default_factory=list)
     """The place of each call that starts TLS as a server."""

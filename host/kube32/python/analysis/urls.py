@@ -4,6 +4,7 @@ import ast
 import re
 from dataclasses import dataclass
 
+from kube32.console.findings import Place
 from kube32.python.analysis.values import Call
 
 MODULES = ("requests", "urequests")
@@ -17,7 +18,7 @@ _MOST_STEPS = 32
 class Request:
     """`url` may be only the start of a computed URL. It is "" unless it has the whole host."""
 
-    place: str
+    place: Place
     text: str
     url: str
     is_from_environment: bool = False

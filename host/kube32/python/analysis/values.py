@@ -6,6 +6,8 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from kube32.console.findings import Place
+
 Values = frozenset[object]
 """Literals, UNKNOWN, and instances of the classes below. It is empty while nothing is known to reach a place."""
 UNKNOWN = object()
@@ -76,9 +78,9 @@ class Call:
     """False below an `if` whose condition seems to be always false."""
 
     @property
-    def place(self) -> str:
+    def place(self) -> Place:
         """The file and the line."""
-        return f"{self.file}:{self.node.lineno}"
+        return Place(self.file, self.node.lineno)
 
     @property
     def text(self) -> str:

@@ -5,6 +5,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
+from kube32.console.findings import Place
 from kube32.python.source.loader import imports_in
 
 _READERS = ("env", "getenv")
@@ -41,7 +42,7 @@ class Read:
     """A call that reads a variable. It `is_optional` if it has a default, or the code tests its result."""
 
     name: str
-    place: str
+    place: Place
     is_optional: bool
 
 
@@ -58,7 +59,7 @@ def reads_in(file: Path, tree: ast.Module) -> Iterator[Read]:
                     tested.add(value)
             case ast.Call(function, [ast.Constant(str(name)), *rest], keywords):
                 if _dotted(function, imported) in ("kube32.env", "os.getenv"):
-                    yield Read(name, f"{file}:{node.lineno}", bool(rest or keywords or node in tested))
+                    yield Read(name, Place(file, node.lineno), bool(rest or keywords or node in tested))
 
 
 def _dotted(function: ast.expr, imported: dict[str, str]) -> str:

@@ -4,7 +4,8 @@ import ast
 import re
 from collections.abc import Collection, Iterator, Mapping
 
-from kube32.python.analysis.certainty import Failure
+from kube32.console.findings import Finding, Place
+from kube32.python.analysis.certainty import failure
 from kube32.python.packing import library
 from kube32.python.packing.features import viper
 from kube32.python.source import loader
@@ -15,9 +16,9 @@ _VIPER = "@micropython.viper"
 _LAZY_PACKAGES = ("machine", "kube32")
 
 
-def adapt(sources: Mapping[str, loader.Source]) -> list[str]:
+def adapt(sources: Mapping[str, loader.Source]) -> list[Finding]:
     """Changes the text and the tree of a program's files. Returns the findings."""
-    warnings: list[str] = []
+    warnings: list[Finding] = []
     has_own_hashlib = "hashlib" in map(library.module_name, sources)
     needs_sha1 = not has_own_hashlib and any("sha1" in each.text for each in sources.values())
     for source in sources.values():
@@ -26,7 +27,8 @@ def adapt(sources: Mapping[str, loader.Source]) -> list[str]:
         lines = source.text.split("\n")
         _expand_stars(source.tree, lines, sources)
         warnings += [
-            Failure(f"{source.file}:{warning}") for warning in _replace_machine_code(source.tree, lines)
+            failure(Place(source.file, line), message)
+            for line, message in _replace_machine_code(source.tree, lines)
         ]
         if needs_sha1:
             _rename_uhashlib(source.tree, lines)
@@ -87,7 +89,7 @@ def _emitter_of(function: ast.FunctionDef) -> str:
     return ""
 
 
-def _replace_machine_code(tree: ast.Module, lines: list[str]) -> Iterator[str]:
+def _replace_machine_code(tree: ast.Module, lines: list[str]) -> Iterator[tuple[int, str]]:
     """Makes each such function raise an error, unless it is translated. As it is, it could compute other results."""
     for node in ast.walk(tree):
         if not (isinstance(node, ast.FunctionDef) and (emitter := _emitter_of(node))):
@@ -107,4 +109,4 @@ def _replace_machine_code(tree: ast.Module, lines: list[str]) -> Iterator[str]:
         for at in range(node.decorator_list[0].lineno - 1, node.end_lineno or node.lineno):
             lines[at] = ""
         lines[node.lineno - 1] = f"{indent}def {node.name}(*_, **__): raise NotImplementedError({cause!r})"
-        yield f"{node.lineno}: a call of {node.name} will fail, because {cause}: {advice}"
+        yield node.lineno, f"a call of {node.name} will fail, because {cause}: {advice}"

@@ -2,7 +2,7 @@
 
 from collections.abc import Collection, Iterator
 
-from kube32.console.findings import Note
+from kube32.console.findings import Finding
 from kube32.python.analysis.needs import Needs
 from kube32.python.packing import optional, private_modules
 from kube32.python.source.settings import Settings
@@ -24,11 +24,11 @@ def module(paths: Collection[str], settings: Settings) -> dict[str, bytes]:
     )
 
 
-def notes(needs: Needs) -> Iterator[Note]:
+def notes(needs: Needs) -> Iterator[Finding]:
     """One for each call that writes a Python file."""
     for call in needs.opens:
         if call.is_known and not call.only_reads and call.path.endswith((".py", ".mpy")):
-            yield Note(
-                f"{call.place}: import never runs a stored file such as {call.name}, but only deployed code; "
+            yield call.place.note(
+                f"import never runs a stored file such as {call.name}, but only deployed code; "
                 "keep settings in JSON, and update code with kube32-cli deploy"
             )
