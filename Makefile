@@ -55,19 +55,19 @@ $(VENV)/.vms: pyproject.toml constraints.txt scripts/venv.sh
 	@touch $@
 
 check: lint ## Run lint and the quick unit tests of what you edited; ARGS=tests/unit runs all
-	KUBE32_QUICK=1 $(PYTEST) $(SIDE_BY_SIDE) --tier=fast,slow -m "not tier or hypothesis" $(shell $(BIN)/python -m tests.edited) $(ARGS)
+	KUBE32_QUICK=1 $(PYTEST) $(SIDE_BY_SIDE) --tier=fast,medium $(shell $(BIN)/python -m tests.edited) $(ARGS)
 
 test: $(VENV)/.test ## Run the fast test tier; ARGS="tests/e2e -k moves" selects any others
 	$(PYTEST) $(SIDE_BY_SIDE) --default-tier=fast $(ARGS)
 
-test-slow: $(VENV)/.test ## Run the slow test tier
-	$(PYTEST) $(SIDE_BY_SIDE) --default-tier=slow --cpu-time $(ARGS)
+test-slow: $(VENV)/.test ## Run the medium and slow test tiers
+	$(PYTEST) $(SIDE_BY_SIDE) --default-tier=medium,slow --cpu-time $(ARGS)
 
 test-nightly: $(VENV)/.test ## Run the costly tests; SHARE=3/10 selects the third of ten parts
 	$(PYTEST) $(SIDE_BY_SIDE) --default-tier=nightly --cpu-time $(if $(SHARE),--share=$(SHARE)) $(ARGS)
 
-test-ci: $(VENV)/.test ## Run CI's selection of slow and nightly tests; takes BUDGET (CPU seconds), ROTATION and BASE
-	$(PYTEST) $(SIDE_BY_SIDE) --default-tier=slow,nightly --cpu-time --budget=$(or $(BUDGET),2400) \
+test-ci: $(VENV)/.test ## Run CI's selection of the other tiers; takes BUDGET (CPU seconds), ROTATION and BASE
+	$(PYTEST) $(SIDE_BY_SIDE) --default-tier=medium,slow,nightly --cpu-time --budget=$(or $(BUDGET),2400) \
 		--rotation=$(or $(ROTATION),0) --changed-since="$(BASE)" $(ARGS)
 
 test-all: $(VENV)/.test ## Run all test tiers

@@ -119,7 +119,7 @@ fleet-outage: $(VENV)/.test ## A fleet site without its uplink for ten minutes
 
 kairon-chaos: $(VENV)/.test ## Migrations of simulated VMs with random crashes (N, SEED)
 	KAIRON_CHAOS_RUNS=$(or $(N),200) KAIRON_CHAOS_SEED=$(or $(SEED),$(shell date +%s)) \
-		$(PYTEST) -n auto tests/kairon/unit/test_live_chaos.py
+		$(PYTEST) -n auto tests/unit/kairon/test_live_chaos.py
 
 kairon-deaths: $(VENV)/.test ## VM migrations on QEMU, with a crash at each commit point
 	KAIRON_QEMU=require $(PYTEST) tests/kairon/test_deaths.py $(ARGS)

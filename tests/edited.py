@@ -11,20 +11,18 @@ ROOT = Path(__file__).parents[1]
 UNIT = PurePosixPath("tests/unit")
 # Rules for the whole tree: links, generated pages and imports.
 ALWAYS = ("reference", "test_docs.py", "test_firmware_layers.py", "test_layers.py")
-KAIRON = PurePosixPath("tests/kairon/unit")
-# A folder of sources, and the folder of its unit tests. The first match counts.
+# A folder of sources, and its folder in tests/unit. The first match counts.
 MIRRORS = {
-    "boards": UNIT / "boards",
-    "firmware/modules/drivers": UNIT / "hardware",
-    "firmware/modules/page": UNIT / "page",
-    "firmware/modules/python": UNIT / "python",
-    "firmware/modules/rules": UNIT / "rules",
-    "examples": UNIT / "examples",
-    "host/kairon": KAIRON,
-    "host/kube32": UNIT,
-    "kube32_build": UNIT / "build",
-    str(KAIRON): KAIRON,
-    str(UNIT): UNIT,
+    "boards": "boards",
+    "firmware/modules/drivers": "hardware",
+    "firmware/modules/page": "page",
+    "firmware/modules/python": "python",
+    "firmware/modules/rules": "rules",
+    "examples": "examples",
+    "host/kairon": "kairon",
+    "host/kube32": "",
+    "kube32_build": "build",
+    "tests/unit": "",
 }
 
 
@@ -46,15 +44,14 @@ def edited_files(root):
 def tests_of(root, name):
     """The test file or folder for one edited file, or None if it has no unit tests."""
     path = PurePosixPath(name)
+    if path.is_relative_to(UNIT) and path.match("test_*.py"):
+        return path if (root / path).exists() else None
     source = next((folder for folder in MIRRORS if path.is_relative_to(folder)), None)
     if source is None:
         return None
-    top = MIRRORS[source]
-    if path.is_relative_to(top) and path.match("test_*.py"):
-        return path if (root / path).exists() else None
-    mirrored = top / path.relative_to(source)
+    mirrored = UNIT / MIRRORS[source] / path.relative_to(source)
     return next(
-        folder for folder in mirrored.parents if folder == top or any((root / folder).glob("test_*.py"))
+        folder for folder in mirrored.parents if folder == UNIT or any((root / folder).glob("test_*.py"))
     )
 
 
@@ -62,7 +59,7 @@ def selection(root):
     """Test paths, of which none contains another."""
     names = edited_files(root)
     if names is None:
-        return [UNIT, KAIRON]
+        return [UNIT]
     paths = {UNIT / name for name in ALWAYS} | ({tests_of(root, name) for name in names} - {None})
     return sorted(path for path in paths if paths.isdisjoint(path.parents))
 

@@ -8,7 +8,7 @@ from tests.plugins.tiers import tier_of
 TABLE = "tests/costs.tsv"
 HEADER = "file\ttier\tcpu_s"
 # What a file without a record is assumed to take.
-ASSUMED_S = {"fast": 1, "slow": 20, "nightly": 90}
+ASSUMED_S = {"fast": 1, "medium": 2, "slow": 20, "nightly": 90}
 
 
 def group_of(item):

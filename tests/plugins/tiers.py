@@ -1,4 +1,4 @@
-"""Test tiers and their order. The fast, slow and nightly tiers together run every test exactly once.
+"""Test tiers and their order. The tiers together run every test exactly once.
 
 A test in tests/unit is fast, and any other is slow. The marker `tier` overrides that.
 """
@@ -9,13 +9,14 @@ import zlib
 
 import pytest
 
-TIERS = ("fast", "slow", "nightly")
+TIERS = ("fast", "medium", "slow", "nightly")
 UNIT = "tests/unit/"
-_FILE_IS_SLOWER = re.compile(r'^pytestmark = .*mark\.tier\("(slow|nightly)"\)', re.MULTILINE)
+_FILE_IS_SLOWER = re.compile(r'^pytestmark = .*mark\.tier\("(medium|slow|nightly)"\)', re.MULTILINE)
 # These leave a core idle: one waits for a serial port, and the others compile, partly on a single core.
 # The fast tier starts them first, so that they overlap with the unit tests.
 START_FIRST = (
     "tests/unit/build/device/test_flash.py",
+    "tests/unit/python/test_library.py",
     "tests/contract/test_k32s_firmware.py",
     "tests/e2e/cli/test_readme.py",
 )
@@ -86,5 +87,5 @@ def pytest_collection_modifyitems(config, items):
     items.sort(key=lambda item: (is_unit(item) == units_last, zlib.crc32(item.path.name.encode())))
     if chosen == ("fast",):
         items.sort(key=lambda item: not item.nodeid.startswith(START_FIRST))
-    if chosen == ("slow", "nightly"):  # one that started last would run alone for minutes
+    if units_last:  # one that started last would run alone for minutes
         items.sort(key=lambda item: tier_of(item) != "nightly")

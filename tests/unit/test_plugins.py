@@ -12,7 +12,7 @@ import yaml
 from tests import edited, leases
 from tests.conftest import ROOT, own_port
 from tests.plugins import affected, budget, costs
-from tests.plugins.tiers import START_FIRST, TIERS
+from tests.plugins.tiers import START_FIRST
 
 pytestmark = pytest.mark.tier("slow")
 
@@ -67,7 +67,7 @@ def test_the_folder_and_the_marker_decide_the_tier_and_a_selection_reaches_any_t
     cases = f"@pytest.mark.parametrize('n', [1, pytest.param(2, marks={mark('slow')})])"
     files = {
         "unit/test_quick.py": "def test_it(): pass",
-        "unit/test_long.py": f"pytestmark = {mark('slow')}\ndef test_it(): pass",
+        "unit/test_long.py": f"pytestmark = {mark('medium')}\ndef test_it(): pass",
         "unit/test_costly.py": f"pytestmark = {mark('nightly')}\n@{mark('slow')}\ndef test_it(): pass",
         "e2e/test_other.py": "def test_it(): pass",
         "e2e/test_main.py": f"@{mark('fast')}\n{cases}\ndef test_it(n): pass\ndef test_more(): pass",
@@ -80,19 +80,20 @@ def test_the_folder_and_the_marker_decide_the_tier_and_a_selection_reaches_any_t
     def collected(*arguments):
         return [name.removeprefix("tests/") for name in collect(tmp_path, "tiers", *arguments)]
 
-    fast, slow, nightly = (collected(f"--default-tier={tier}") for tier in TIERS)
+    fast, slow, nightly = (collected(f"--default-tier={tier}") for tier in ("fast", "medium,slow", "nightly"))
     assert fast == ["unit/test_quick.py::test_it", "e2e/test_main.py::test_it[1]"]
     assert nightly == ["unit/test_costly.py::test_it"]
     assert slow[-1] == "unit/test_long.py::test_it"
-    assert collected("--default-tier=slow,nightly") == nightly + slow
+    assert collected("--default-tier=medium,slow,nightly") == nightly + slow
     assert sorted(fast + slow + nightly) == sorted(collected())
     assert collected("--default-tier=fast", "-k", "test_other") == ["e2e/test_other.py::test_it"]
+    assert collected("--tier=medium", "tests/unit") == ["unit/test_long.py::test_it"]
     assert collected("--tier=fast", "tests/e2e") == ["e2e/test_main.py::test_it[1]"]
 
 
 def test_a_misspelled_tier_is_refused(tmp_path):
     (tmp_path / "test_it.py").write_text("import pytest\n@pytest.mark.tier('long')\ndef test_it(): pass\n")
-    assert "the marker tier takes one of fast, slow, nightly" in run(tmp_path, "tiers").stderr
+    assert "the marker tier takes one of fast, medium, slow, nightly" in run(tmp_path, "tiers").stderr
 
 
 def collect(folder, plugin, *arguments):
@@ -244,7 +245,7 @@ def test_make_check_selects_the_tests_of_the_edited_files(tmp_path):
         }
 
     write(*(f"tests/unit/{folder}/test_it.py" for folder in ("api", "api/verbs", "boards", "cli")))
-    assert selected() == {"tests/unit", "tests/kairon/unit"}, "without git, every unit test runs"
+    assert selected() == {"tests/unit"}, "without git, every unit test runs"
     commit()
     write("host/kube32/api/verbs/patch.py", "docs/guide/pods.md")
     assert selected() == {"api/verbs"}
@@ -254,12 +255,12 @@ def test_make_check_selects_the_tests_of_the_edited_files(tmp_path):
     assert selected() == {"api", "boards", "cli/test_new.py"}, "the last commit, if nothing is edited"
     (tmp_path / "tests/unit/cli/test_new.py").unlink()
     assert selected() == set()
-    write("tests/kairon/unit/test_it.py")
+    write("tests/unit/kairon/test_it.py")
     commit()
     write("host/kairon/node/machines.py")
-    assert selected() == {"tests/kairon/unit"}
-    assert all((ROOT / edited.UNIT / name).exists() for name in edited.ALWAYS)
-    assert all((ROOT / name).exists() for name in (*edited.MIRRORS, *edited.MIRRORS.values(), *START_FIRST))
+    assert selected() == {"kairon"}
+    assert all((ROOT / edited.UNIT / name).exists() for name in (*edited.ALWAYS, *edited.MIRRORS.values()))
+    assert all((ROOT / name).exists() for name in (*edited.MIRRORS, *START_FIRST))
 
 
 def test_the_nightly_workflow_runs_every_campaign():

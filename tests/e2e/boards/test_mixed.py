@@ -24,6 +24,9 @@ from tests.e2e.migration.test_restores import (
 )
 from tests.e2e.support.counter_fixture import counter
 
+pytestmark = pytest.mark.tier("slow")  # also the imported tests, which need k32node here
+
+
 __all__ = [
     "counter",
     "test_a_call_that_outlasts_the_freeze_timeout_is_504_and_goes_on",

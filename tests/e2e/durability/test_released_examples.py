@@ -97,7 +97,7 @@ def test_a_template_in_each_other_language_builds_and_passes(tmp_path, monkeypat
 @pytest.mark.parametrize("listing", LISTINGS + NIGHTLY_LISTINGS)
 def test_the_listings_of_its_manual_work(tmp_path, latest, listing):
     """The tests that follow today's manual follow that of the release instead."""
-    tier = "nightly" if listing in NIGHTLY_LISTINGS else "fast,slow"
+    tier = "nightly" if listing in NIGHTLY_LISTINGS else "fast,medium,slow"
     command = [sys.executable, "-m", "pytest", f"--tier={tier}", f"--basetemp={tmp_path}/run", listing]
     environment = os.environ | {manual.VARIABLE: str(latest.tree)}
     done = subprocess.run(command, cwd=ROOT, env=environment, capture_output=True, text=True, check=False)

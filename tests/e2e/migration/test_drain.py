@@ -65,7 +65,7 @@ def test_a_second_ctrl_c_does_not_wait(world: World) -> None:
     assert worker.stop(signal.SIGINT) == 130
 
 
-@pytest.mark.parametrize("kind", ["simulator", "firmware"])
+@pytest.mark.parametrize("kind", ["simulator", pytest.param("firmware", marks=pytest.mark.tier("slow"))])
 def test_skipping_the_migration_still_saves_the_pods(own_cluster: SimCluster, kind: str) -> None:
     cluster = own_cluster
     cluster.control_plane()

@@ -11,7 +11,7 @@ from kairon.node.runtime import Runtime
 from kairon.peer.tls import Identity
 from tests.kairon.daemons import Daemon, certified
 from tests.kairon.network.namespaces import LAN, SUBNET, ip, namespace
-from tests.kairon.unit.world import World
+from tests.unit.kairon.world import World
 
 NODES = {"a": 11, "b": 12}
 

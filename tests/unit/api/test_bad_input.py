@@ -15,6 +15,9 @@ from kube32.api.schema.catalog import Catalog
 from kube32.api.status import ApiFailure
 from kube32.contract import limits_for
 
+pytestmark = pytest.mark.tier("medium")
+
+
 CORE = "/api/v1/namespaces/default"
 CATALOG = Catalog("sim")
 LIMITS = limits_for("sim")
@@ -242,7 +245,6 @@ async def test_a_fault_inside_is_a_status_with_500(api: Api, monkeypatch: pytest
     assert "ZeroDivisionError" in answer.message
 
 
-@pytest.mark.tier("slow")
 @given(
     st.sampled_from(["GET", "POST", "PUT", "PATCH", "DELETE"]),
     st.lists(
@@ -276,7 +278,6 @@ def test_any_path_is_parsed_or_refused(method: str, parts: list[str]) -> None:
         assert "/" not in info.namespace + info.name
 
 
-@pytest.mark.tier("slow")
 @settings(
     suppress_health_check=[HealthCheck.function_scoped_fixture], max_examples=examples(150), deadline=None
 )

@@ -3,7 +3,12 @@
 import re
 from pathlib import Path
 
+import pytest
+
 from kube32.contract import RESOURCES, limits_for
+
+pytestmark = pytest.mark.tier("medium")
+
 
 REFERENCE = Path(__file__).resolve().parents[3] / "docs" / "reference"
 PAGE = (REFERENCE / "kubernetes.md").read_text(encoding="utf-8")

@@ -15,6 +15,9 @@ from kube32.api.counts import MoveCounts
 from kube32.contract import resource_of
 from kube32.contract.metrics import METRIC_FAMILIES
 
+pytestmark = pytest.mark.tier("medium")
+
+
 ROOT = Path(__file__).parents[3]
 CHECKPOINTS = "/apis/kube32.io/v1/namespaces/default/checkpoints"
 

@@ -9,6 +9,9 @@ from wasmtime import wat2wasm
 
 from kube32.contract import NAMES, Limits, limits_for
 
+pytestmark = pytest.mark.tier("medium")
+
+
 PODS = "/api/v1/namespaces/default/pods"
 MODULES = "/apis/kube32.io/v1/modules"
 TOO_LARGE = "module refused: table 0 declares 2000 entries; the limit is 1024"

@@ -10,6 +10,9 @@ from kube32 import __version__
 from kube32.contract import ABI, NAMES
 from kube32.model.releases import release_of
 
+pytestmark = pytest.mark.tier("medium")
+
+
 PODS = "/api/v1/namespaces/default/pods"
 
 

@@ -10,6 +10,9 @@ from kube32.api.selectors import match_of
 from kube32.api.status import ApiFailure
 from kube32.contract import resource_of
 
+pytestmark = pytest.mark.tier("medium")
+
+
 POD = resource_of("Pod")
 
 
@@ -73,7 +76,6 @@ def test_malformed_label_selectors_are_400(selector: str) -> None:
     assert failure.value.message.startswith("unable to parse requirement:")
 
 
-@pytest.mark.tier("slow")
 @given(st.text(max_size=40), st.text(max_size=40))
 def test_any_text_is_a_selector_or_a_400(labels: str, fields: str) -> None:
     try:

@@ -9,6 +9,9 @@ from kube32.api.status import ApiFailure
 from kube32.api.tables import View
 from kube32.contract import RESOURCES, resource_of
 
+pytestmark = pytest.mark.tier("medium")
+
+
 NOW = 1_800_000_000.0
 
 # Name(type[,format]) as a kube-apiserver 1.20.2 gives them; "wide" columns have priority 1.

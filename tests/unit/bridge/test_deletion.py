@@ -16,6 +16,9 @@ from kube32.client.http import HttpTransport
 from kube32.client.queue import NotYet
 from kube32.oci.cache import ModuleCache
 
+pytestmark = pytest.mark.tier("medium")
+
+
 POD = {
     "metadata": {"name": "web", "namespace": "default", "uid": "u"},
     "spec": {"containers": [{"name": "main", "image": "wasm://web"}]},

@@ -7,6 +7,8 @@ from kube32.cli.command import app
 from kube32.console.errors import UserError
 from kube32.model.objects import labels_of
 
+pytestmark = pytest.mark.tier("medium")
+
 
 async def test_a_new_node_gets_its_labels_and_provider_id(pair):
     await pair.start(node_labels=(("zone", "barn"),), provider_id="kube32://shed")

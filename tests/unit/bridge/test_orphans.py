@@ -6,6 +6,9 @@ import pytest
 
 from kube32.model.objects import is_true, labels_of
 
+pytestmark = pytest.mark.tier("medium")
+
+
 ORPHAN = "bridge.kube32.io/orphan"
 # Longer than a copy waits for its replacement.
 LONG_S = 700

@@ -7,6 +7,8 @@ import pytest
 from kube32.api.verbs import capacity
 from kube32.contract import LIMITS
 
+pytestmark = pytest.mark.tier("medium")
+
 
 def state(pair, name):
     row = pair.upstream.pod(name)["status"]["containerStatuses"][0]

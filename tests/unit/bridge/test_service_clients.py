@@ -10,6 +10,9 @@ from tests.unit.controllers.peers import eventually
 
 from kube32.client.api import ApiClient
 
+pytestmark = pytest.mark.tier("medium")
+
+
 NODE, POD, GATEWAY, STRANGER, OTHER_SITE = (f"127.0.{n}.1" for n in range(1, 6))
 
 

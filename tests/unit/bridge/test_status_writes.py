@@ -6,6 +6,8 @@ import pytest
 
 from kube32.model.objects import is_true
 
+pytestmark = pytest.mark.tier("medium")
+
 
 @pytest.fixture
 async def writes(pair):

@@ -11,6 +11,9 @@ from tests.support.checking import assert_marked, findings, run, write
 from kube32.project.new import new_project
 from kube32.project.source import DEVICE_TEMPLATES, EMPTY_TEMPLATE, TEMPLATES, Project
 
+pytestmark = pytest.mark.tier("medium")
+
+
 EXAMPLES = ROOT / "examples"
 PROJECTS = {file.parent for name in ("devices.yaml", "pod.yaml", "main.py") for file in EXAMPLES.rglob(name)}
 POD = """

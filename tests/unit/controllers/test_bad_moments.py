@@ -17,6 +17,8 @@ from tests.unit.controllers.peers import (
 
 from kube32.contract import LIMITS, text
 
+pytestmark = pytest.mark.tier("medium")
+
 
 def was_deleted(cell: Cell) -> bool:
     """Whether anybody has deleted a pod."""

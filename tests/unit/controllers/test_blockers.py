@@ -13,6 +13,9 @@ from kube32.model.blockers import (
 )
 from kube32.model.hardware.requests import request_of
 
+pytestmark = pytest.mark.tier("medium")
+
+
 Obj = dict[str, Any]
 
 

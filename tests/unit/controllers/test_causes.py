@@ -19,6 +19,8 @@ from tests.unit.controllers.peers import (
 from kube32.model.objects import has_started, node_of
 from kube32.operations.migration.checkpoints import was_not_stored
 
+pytestmark = pytest.mark.tier("medium")
+
 
 def with_cause(status, cause):
     return status | {

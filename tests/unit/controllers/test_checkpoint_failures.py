@@ -20,6 +20,8 @@ from tests.unit.controllers.peers import (
 from kube32.client.transport import ClientResponse, TransportError
 from kube32.contract import LIMITS, NAMES
 
+pytestmark = pytest.mark.tier("medium")
+
 
 def _frozen(cell: Cell) -> set[str]:
     return set().union(*(n.frozen for n in cell.kubelets.nodes.values()))

@@ -21,6 +21,9 @@ from tests.unit.controllers.peers import (
 
 from kube32.contract import NAMES
 
+pytestmark = pytest.mark.tier("medium")
+
+
 DATA = "/apis/kube32.io/v1/namespaces/default/checkpoints/ckpt/data"
 
 

@@ -2,9 +2,12 @@
 
 import asyncio
 
+import pytest
 from tests.unit.controllers.peers import Cell, Obj, eventually, restore_error, restore_from, running
 
 from kube32.contract import LIMITS, NAMES
+
+pytestmark = pytest.mark.tier("medium")
 
 
 async def _leave(cell: Cell, phase: str, **status: object) -> None:

@@ -3,10 +3,13 @@
 import asyncio
 from typing import Any
 
+import pytest
 from tests.unit.controllers.peers import Cell, Obj, eventually
 
 from kube32.client.api import ApiError
 from kube32.contract import LIMITS, NAMES
+
+pytestmark = pytest.mark.tier("medium")
 
 
 async def claim(cell: Cell, name: str = "data", **spec: Any) -> Obj:

@@ -2,11 +2,15 @@
 
 from typing import Any
 
+import pytest
 from tests.unit.controllers.peers import Cell, Obj, eventually
 
 from kube32.client.api import ApiError
 from kube32.client.discovery import served
 from kube32.contract import Resource
+
+pytestmark = pytest.mark.tier("medium")
+
 
 GROUP = "example.com"
 

@@ -3,7 +3,10 @@
 import asyncio
 from itertools import pairwise
 
+import pytest
 from tests.unit.controllers.peers import json_answer
+
+pytestmark = pytest.mark.tier("medium")
 
 
 async def start_devices(cell, delays_s):

@@ -8,6 +8,8 @@ from tests.unit.controllers.peers import Cell, restore_error
 from kube32.client.api import ApiError
 from kube32.controllers.checkpoint.replacement import Replacements
 
+pytestmark = pytest.mark.tier("medium")
+
 
 async def list_pods(cell):
     assert not (await cell.client.list("Pod", field_selector="spec.nodeName=a")).items

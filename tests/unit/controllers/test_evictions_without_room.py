@@ -12,6 +12,8 @@ from kube32.contract import LIMITS, NAMES
 from kube32.model.checkpoints import is_held_up
 from kube32.sim.stopping import moves_end
 
+pytestmark = pytest.mark.tier("medium")
+
 
 def waits(cell: Cell) -> bool:
     """Whether the pod has left its node, and its state is in the control plane alone."""

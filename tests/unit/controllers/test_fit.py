@@ -21,6 +21,9 @@ from kube32.controllers.fit import Capacity, obstacles
 from kube32.model.footprint import ceilings
 from kube32.model.objects import has_started, node_of, uid_of
 
+pytestmark = pytest.mark.tier("medium")
+
+
 BOARD = ceilings(limits_for("board"))
 POD = {"metadata": {"namespace": "default", "name": "echo"}, "spec": {"containers": [{}]}}
 FULL = {"limits": {}, "freeBytes": 100, "pods": {}}

@@ -8,6 +8,8 @@ from kube32.client.queue import NotYet
 from kube32.controllers.bookings import Bookings
 from kube32.controllers.policies.full_nodes import FullNodes
 
+pytestmark = pytest.mark.tier("medium")
+
 
 def informer(items):
     return SimpleNamespace(items=items, get=lambda *key: items.get(key), subscribe=lambda handler: None)

@@ -9,6 +9,9 @@ from tests.unit.controllers.peers import Cell, Obj, eventually
 
 from kube32.client.api import ApiError
 
+pytestmark = pytest.mark.tier("medium")
+
+
 KIND = {"ConfigMap": "v1", "Secret": "v1", "Node": "v1", "Namespace": "v1"}
 
 

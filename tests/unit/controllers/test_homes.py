@@ -21,6 +21,8 @@ from kube32.client.api import ApiError
 from kube32.contract import NAMES
 from kube32.model.objects import annotation, name_of, node_of
 
+pytestmark = pytest.mark.tier("medium")
+
 
 async def nodes_later(cell):
     await asyncio.sleep(30)

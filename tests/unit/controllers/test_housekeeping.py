@@ -3,11 +3,15 @@
 import asyncio
 from typing import Any
 
+import pytest
 from tests.unit.controllers.peers import Cell, Obj, eventually, running
 
 from kube32.client.api import ApiError
 from kube32.contract import LIMITS, NAMES
 from kube32.controllers.deadlines import Deadlines
+
+pytestmark = pytest.mark.tier("medium")
+
 
 QUICK = LIMITS.replace(node_lost_ms=300)
 

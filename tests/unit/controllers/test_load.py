@@ -9,6 +9,9 @@ from hypothesis import strategies as st
 
 from kube32.controllers.load import Load
 
+pytestmark = pytest.mark.tier("medium")
+
+
 Obj = dict[str, Any]
 NODES = ["", "a", "b"]
 
@@ -38,7 +41,6 @@ changes = st.lists(
 )
 
 
-@pytest.mark.tier("slow")
 @given(changes)
 def test_a_load_kept_is_a_load_counted(steps: list[tuple[str, str, int, str, str, bool]]) -> None:
     kept, there = Load(), dict[str, Obj]()

@@ -10,6 +10,9 @@ from tests.unit.controllers.peers import eventually, no_memory, restore_from
 from kube32.client.api import ApiError
 from kube32.contract import text
 
+pytestmark = pytest.mark.tier("medium")
+
+
 MOUNT = {"volumeMounts": [{"name": "v", "mountPath": "/v"}]}
 ITEMS = [{"key": "k", "path": "k"}]
 

@@ -12,6 +12,8 @@ from kube32.client.api import ApiClient, ApiError
 from kube32.contract import LIMITS
 from kube32.controllers.manager import Controllers
 
+pytestmark = pytest.mark.tier("medium")
+
 
 async def namespace(cell: Cell, name: str) -> Obj | None:
     try:

@@ -26,6 +26,9 @@ from tests.unit.controllers.workloads.world import deployment
 
 from kube32.contract import LIMITS, NAMES, text
 
+pytestmark = pytest.mark.tier("medium")
+
+
 AUTO = {NAMES.ann_migration: "Auto"}
 FASTEST = {**AUTO, NAMES.ann_placement: "fastest"}
 

@@ -9,6 +9,9 @@ from tests.unit.controllers.peers import Stream, eventually, restore_from, runni
 
 from kube32.contract import LIMITS, NAMES, text
 
+pytestmark = pytest.mark.tier("medium")
+
+
 PROTECTED = ("p0", "p1", "p2")
 
 

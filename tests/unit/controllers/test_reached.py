@@ -3,9 +3,13 @@
 import asyncio
 from typing import Any
 
+import pytest
 from tests.unit.controllers.peers import Cell, Obj, eventually
 
 from kube32.contract import NAMES
+
+pytestmark = pytest.mark.tier("medium")
+
 
 TAKEN = {"taken": {"30080": "Address already in use"}}
 OPEN = {"open": [30080]}

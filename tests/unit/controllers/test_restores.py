@@ -13,6 +13,8 @@ from kube32.contract import NAMES
 from kube32.controllers.checkpoint.replacement import Replacements
 from kube32.controllers.checkpoint.restores import Restores
 
+pytestmark = pytest.mark.tier("medium")
+
 
 async def marked(cell: Cell) -> None:
     """A pod that runs and was to be restored from a Checkpoint that is gone."""

@@ -2,8 +2,13 @@
 
 from typing import Any
 
+import pytest
+
 from kube32.contract import NAMES
 from kube32.controllers.routes.held_up import HeldUp
+
+pytestmark = pytest.mark.tier("medium")
+
 
 RESTORES = {"annotations": {NAMES.ann_restore_from: "move"}}
 

@@ -3,9 +3,12 @@
 from typing import Any
 
 import orjson
+import pytest
 
 from kube32.contract import NAMES
 from kube32.controllers.routes.table import Cluster, make, make_closed
+
+pytestmark = pytest.mark.tier("medium")
 
 
 def obj(name: str, namespace: str = "default", **parts: Any) -> dict[str, Any]:

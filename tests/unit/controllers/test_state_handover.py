@@ -13,6 +13,8 @@ from kube32.model.objects import annotation, name_of
 from kube32.model.state_records import StateRecord
 from kube32.model.workloads import Workload
 
+pytestmark = pytest.mark.tier("medium")
+
 
 async def displaced(cell):
     """The program saved 25 at home, and then 10 on node b."""

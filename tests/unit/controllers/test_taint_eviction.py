@@ -10,6 +10,9 @@ from kube32.contract import LIMITS, NAMES, text
 from kube32.controllers.taint_eviction import seconds_tolerated
 from kube32.model.checkpoints import is_held_up
 
+pytestmark = pytest.mark.tier("medium")
+
+
 FIRE: Obj = {"key": "fire", "value": "yes", "effect": "NoExecute"}
 
 

@@ -6,6 +6,8 @@ from tests.unit.controllers.scheduling_objects import node, pod
 from kube32.controllers.checkpoint.failure import StepFailed
 from kube32.controllers.checkpoint.target import pick_target
 
+pytestmark = pytest.mark.tier("medium")
+
 
 def test_a_target_by_name_and_by_selector_at_once_is_refused() -> None:
     with pytest.raises(StepFailed, match=r"spec\.target has both nodeName and nodeSelector"):

@@ -230,7 +230,7 @@ def fences() -> st.SearchStrategy[bytes]:
     )
 
 
-@pytest.mark.tier("slow")
+@pytest.mark.tier("medium")
 @settings(max_examples=EXAMPLES, deadline=None)
 @given(st.data())
 def test_no_image_makes_a_reader_fail(data: st.DataObject) -> None:

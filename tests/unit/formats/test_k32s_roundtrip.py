@@ -79,7 +79,7 @@ SMALL = Snapshot(
 )
 
 
-@pytest.mark.tier("slow")
+@pytest.mark.tier("medium")
 @settings(deadline=None)
 @given(a_snapshot())
 def test_any_snapshot_written_is_read_back_equal(snapshot: Snapshot) -> None:
@@ -89,7 +89,7 @@ def test_any_snapshot_written_is_read_back_equal(snapshot: Snapshot) -> None:
     assert encode(decode(written, limits=LIMITS)) == written
 
 
-@pytest.mark.tier("slow")
+@pytest.mark.tier("medium")
 @settings(deadline=None)
 @given(a_snapshot(), st.lists(st.integers(0, 400), max_size=12), st.integers(1, 500))
 def test_any_cutting_of_the_stream_gives_the_same(snapshot: Snapshot, sizes: list[int], parts: int) -> None:
@@ -116,7 +116,7 @@ def test_any_cutting_of_the_stream_gives_the_same(snapshot: Snapshot, sizes: lis
     assert keeping.trailer == Encoder(snapshot).trailer == written[-32:]
 
 
-@pytest.mark.tier("slow")
+@pytest.mark.tier("medium")
 @settings(deadline=None)
 @given(a_snapshot(), st.data())
 def test_any_flipped_byte_is_refused(snapshot: Snapshot, data: st.DataObject) -> None:
@@ -126,7 +126,7 @@ def test_any_flipped_byte_is_refused(snapshot: Snapshot, data: st.DataObject) ->
         decode(bytes(written), limits=LIMITS)
 
 
-@pytest.mark.tier("slow")
+@pytest.mark.tier("medium")
 @settings(deadline=None)
 @given(a_snapshot(), st.data())
 def test_any_cut_is_refused_as_ending_before_the_trailer(snapshot: Snapshot, data: st.DataObject) -> None:
@@ -230,7 +230,7 @@ def test_a_reader_that_keeps_no_memory_still_checks_it() -> None:
     assert reader.complete
 
 
-@pytest.mark.tier("slow")
+@pytest.mark.tier("medium")
 @settings(deadline=None, max_examples=examples(40))
 @given(st.lists(st.tuples(st.integers(6, 0xFFFF), st.binary(max_size=60)), max_size=5), st.data())
 def test_sections_of_unknown_types_are_skipped_and_hashed(

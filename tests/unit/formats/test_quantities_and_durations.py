@@ -51,7 +51,7 @@ def test_whole_numbers_and_thousandths_round_up() -> None:
     assert quantity.to_millis("999999999E") == (2**63 - 1) * 1000
 
 
-@pytest.mark.tier("slow")
+@pytest.mark.tier("medium")
 @given(st.integers(0, 2**53), st.sampled_from(["", "m", "k", "M", "Ki", "Mi", "Gi"]))
 def test_the_canonical_form_keeps_the_value_and_is_stable(number: int, suffix: str) -> None:
     once = quantity.canonical(f"{number}{suffix}")

@@ -82,7 +82,7 @@ def a_mutation(draw: st.DrawFn) -> bytes:
     return bytes(module)
 
 
-@pytest.mark.tier("slow")
+@pytest.mark.tier("medium")
 @settings(deadline=None, max_examples=examples(400))
 @given(st.binary(max_size=200))
 def test_any_bytes_end_in_a_refusal(content: bytes) -> None:
@@ -90,7 +90,7 @@ def test_any_bytes_end_in_a_refusal(content: bytes) -> None:
     assert refusal(PREAMBLE + content) is not None
 
 
-@pytest.mark.tier("slow")
+@pytest.mark.tier("medium")
 @settings(deadline=None, max_examples=examples(600))
 @given(st.lists(st.tuples(st.integers(0, 13), st.binary(max_size=40)), max_size=6))
 def test_any_sections_end_in_a_refusal(parts: list[tuple[int, bytes]]) -> None:
@@ -98,7 +98,7 @@ def test_any_sections_end_in_a_refusal(parts: list[tuple[int, bytes]]) -> None:
     assert refusal(PREAMBLE + body) is not None
 
 
-@pytest.mark.tier("slow")
+@pytest.mark.tier("medium")
 @settings(deadline=None, max_examples=examples(800))
 @given(module=a_mutation())
 def test_the_verdict_on_sections_is_wasmtimes(strict: wasmtime.Engine, module: bytes) -> None:

@@ -8,6 +8,9 @@ from tests.unit.oci.mock_registry import LAYER, MANIFEST, MODULE, mock
 
 from kube32.oci.reference import OciError
 
+pytestmark = pytest.mark.tier("medium")
+
+
 __all__ = ["mock"]
 TAR = "application/vnd.oci.image.layer.v1.tar"
 TITLE = "org.opencontainers.image.title"

@@ -14,6 +14,9 @@ from kube32.oci import registry
 from kube32.oci.cache import ModuleCache
 from kube32.oci.reference import OciError
 
+pytestmark = pytest.mark.tier("medium")
+
+
 NEWER = WASM + b"\0\2\1x"  # with a custom section
 
 

@@ -16,6 +16,9 @@ from kube32.oci.credentials import Login, login_in
 from kube32.oci.docker_config import docker_login
 from kube32.oci.reference import OciError, Reference
 
+pytestmark = pytest.mark.tier("medium")
+
+
 ENTRY, OTHER = {"auth": AUTH}, {"username": "other", "password": "x"}
 APP = Reference.parse("oci://r.example/team/app")
 

@@ -7,6 +7,8 @@ from tests.unit.oci.mock_registry import mock as mock
 from kube32.oci.credentials import Login, login_in
 from kube32.oci.reference import OciError, Reference
 
+pytestmark = pytest.mark.tier("medium")
+
 
 async def test_a_login_is_exchanged_for_a_token(mock):
     assert await mock.pull() == MODULE

@@ -11,6 +11,9 @@ from tests.unit.oci.mock_registry import AUTH, LAYER, LOGIN, MODULE
 from kube32.oci import registry
 from kube32.oci.reference import OciError, Reference
 
+pytestmark = pytest.mark.tier("medium")
+
+
 MODULE_LAYER = registry.Layer(LAYER["digest"].removeprefix("sha256:"), len(MODULE))
 
 

@@ -113,7 +113,7 @@ def test_a_command_cannot_pass_for_a_rules():
         assert rig.post("command", key, b'heater\n{"action":"set","label":%s}' % value.encode()) == 200
 
 
-@pytest.mark.tier("slow")
+@pytest.mark.tier("medium")
 @given(st.sampled_from(["login", "command", "import", "state"]), st.binary(max_size=1300))
 def test_any_body_gets_a_response(operation, body):
     rig = Rig()

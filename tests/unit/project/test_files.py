@@ -15,6 +15,9 @@ from kube32.contract.data import load
 from kube32.formats import yaml_io
 from kube32.project.new import new_project
 
+pytestmark = pytest.mark.tier("medium")
+
+
 DRIVER = "from kube32 import driver\ndriver.output(lambda on: print(on, driver.config('color', '')))"
 FULL = {
     "devices.yaml": """\

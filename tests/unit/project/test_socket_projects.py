@@ -24,6 +24,9 @@ from kube32.project import sockets as project_sockets
 from kube32.project.manifests import PodFlags
 from kube32.python.heap import limits
 
+pytestmark = pytest.mark.tier("medium")
+
+
 CLIENT = "import socket\ns = socket.socket()\ns.connect(('db.example', 5432))\n"
 TLS = CLIENT + "import ssl\nssl.wrap_socket(s, cert_reqs=ssl.CERT_REQUIRED, server_hostname='db.example')\n"
 LIBRARY = """

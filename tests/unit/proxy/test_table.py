@@ -79,7 +79,7 @@ _JSON = st.recursive(
 )
 
 
-@pytest.mark.tier("slow")
+@pytest.mark.tier("medium")
 @given(_JSON)
 def test_no_json_makes_reading_a_table_crash(value: object) -> None:
     try:

@@ -8,6 +8,9 @@ from kube32.contract import limits_for
 from kube32.formats.wasm_module import parse_module
 from kube32.python import program, runtime
 
+pytestmark = pytest.mark.tier("slow")
+
+
 # The source is compiled inside the pod, so that the compiler is exposed to the collections too.
 COLLECTING = "import gc\ngc.threshold(0)\nexec({!r}, {{'__name__': '__main__'}})"
 

@@ -16,6 +16,9 @@ from kube32.project.manifests import PodFlags
 from kube32.project.python import installing
 from kube32.python.heap import limits
 
+pytestmark = pytest.mark.tier("medium")
+
+
 CONNACK = bytes.fromhex("20020000")
 
 

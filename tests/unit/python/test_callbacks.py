@@ -6,6 +6,9 @@ import pytest
 from tests.unit.python.board_rig import BoardPod
 from tests.unit.python.rig import Pod
 
+pytestmark = pytest.mark.tier("medium")
+
+
 HEAD = """
 import machine, time
 from machine import Pin, Timer

@@ -10,6 +10,9 @@ from tests.unit.python.project_rig import App, project
 from kube32.python.packing import private_modules
 from kube32.wasm.files import FileTable
 
+pytestmark = pytest.mark.tier("slow")
+
+
 STORAGE = "storage: true\n"
 HELPERS = """
 import os

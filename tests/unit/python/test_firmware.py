@@ -2,10 +2,14 @@
 
 import subprocess
 
+import pytest
 from bench.python import logs_of, session
 from tests.support.builds import build
 from tests.unit.python import basics, small_board, upstream
 from tests.unit.python.rig import Pod, packed
+
+pytestmark = pytest.mark.tier("slow")
+
 
 MEMORY = 128 << 10
 

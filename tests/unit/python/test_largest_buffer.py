@@ -3,6 +3,9 @@
 import pytest
 from tests.unit.python.largest_buffer import PROGRAMS, largest_buffer
 
+pytestmark = pytest.mark.tier("slow")
+
+
 # The least sizes, in bytes. largest_buffer.py prints the current ones.
 LEAST = {
     "http": 41792,

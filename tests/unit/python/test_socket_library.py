@@ -7,6 +7,9 @@ from tests.unit.python.rig import Pod, packed
 from tests.unit.python.socket_programs import PRELUDE, SERVERS
 from tests.unit.python.socket_rig import UDP, SocketPod
 
+pytestmark = pytest.mark.tier("medium")
+
+
 REQUEST = b"GET / HTTP/1.1\r\nHost: a\r\n\r\n"
 
 

@@ -12,6 +12,8 @@ from tests.unit.python.rig import Pod, packed
 
 from kube32.python.packing import archive
 
+pytestmark = pytest.mark.tier("medium")
+
 
 def single(value):
     return struct.unpack("f", struct.pack("f", value))[0]

@@ -7,6 +7,8 @@ from tests.unit.python.project_rig import App, project
 from tests.unit.python.socket_programs import PRELUDE
 from tests.unit.python.socket_rig import SocketPod
 
+pytestmark = pytest.mark.tier("medium")
+
 
 class Node(App, SocketPod):
     pass

@@ -20,6 +20,9 @@ from kube32.python import program
 from kube32.python.stubs import generating
 from kube32.sdk.rendering import project_file
 
+pytestmark = pytest.mark.tier("slow")
+
+
 # What the reference's fragments leave out.
 CONTEXT = "from kube32 import driver\nfrom machine import UART, Pin\npins = [Pin(4)]\n"
 IDIOMS = """

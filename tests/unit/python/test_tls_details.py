@@ -8,6 +8,9 @@ from tests.unit.python.project_rig import App, project
 from tests.unit.python.socket_programs import PRELUDE
 from tests.unit.python.socket_rig import INVAL, SocketPod
 
+pytestmark = pytest.mark.tier("medium")
+
+
 CIPHER, FAILURE, CERTIFICATES, SUITES = 0x100, 0x200, 0x400, 0x800
 REPORTS = {
     CIPHER: [b"TLS-A TLSv1.2"],

@@ -1,9 +1,13 @@
 """MicroPython's own tests of viper. What is not translated must fail, and not differ."""
 
+import pytest
 from tests.unit.python import upstream
 from tests.unit.python.project_rig import App, project
 
 from kube32.console.errors import UserError
+
+pytestmark = pytest.mark.tier("slow")
+
 
 REFUSED = {
     "args": "SyntaxError: invalid micropython decorator",  # CPython cannot parse its `def f(*)`

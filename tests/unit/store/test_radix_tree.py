@@ -23,7 +23,7 @@ def build(steps: list[tuple[str, str, int]]) -> tuple[RadixTree[int], dict[str, 
     return tree, model
 
 
-@pytest.mark.tier("slow")
+@pytest.mark.tier("medium")
 @given(STEPS, KEYS)
 def test_the_tree_holds_what_a_sorted_dict_holds(steps: list[tuple[str, str, int]], other: str) -> None:
     tree, model = build(steps)
@@ -33,7 +33,7 @@ def test_the_tree_holds_what_a_sorted_dict_holds(steps: list[tuple[str, str, int
     assert all(tree.get(key) == value for key, value in model.items())
 
 
-@pytest.mark.tier("slow")
+@pytest.mark.tier("medium")
 @given(STEPS, KEYS, st.integers(0, 7), st.one_of(st.just(""), KEYS), st.integers(0, 5))
 def test_a_scan_returns_the_keys_of_a_prefix_in_order_after_a_key_and_up_to_a_limit(
     steps: list[tuple[str, str, int]], key: str, length: int, after: str, limit: int
@@ -45,7 +45,7 @@ def test_a_scan_returns_the_keys_of_a_prefix_in_order_after_a_key_and_up_to_a_li
     assert tree.count(prefix) == sum(k.startswith(prefix) for k in model)
 
 
-@pytest.mark.tier("slow")
+@pytest.mark.tier("medium")
 @given(STEPS)
 def test_an_emptied_tree_keeps_no_nodes(steps: list[tuple[str, str, int]]) -> None:
     tree, model = build(steps)
@@ -55,7 +55,7 @@ def test_an_emptied_tree_keeps_no_nodes(steps: list[tuple[str, str, int]]) -> No
     assert not tree._root.children
 
 
-@pytest.mark.tier("slow")
+@pytest.mark.tier("medium")
 @given(STEPS)
 def test_every_inner_node_without_a_value_branches(steps: list[tuple[str, str, int]]) -> None:
     tree, _ = build(steps)

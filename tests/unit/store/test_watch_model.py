@@ -24,7 +24,7 @@ from kube32.store import (
     WatchStream,
 )
 
-pytestmark = pytest.mark.tier("slow")
+pytestmark = pytest.mark.tier("medium")
 
 
 RING = 6

@@ -120,7 +120,7 @@ WHOLE = bytes(
 )
 
 
-@pytest.mark.tier("slow")
+@pytest.mark.tier("medium")
 @settings(
     max_examples=examples(400), deadline=None, suppress_health_check=[HealthCheck.function_scoped_fixture]
 )

@@ -15,6 +15,9 @@ from kube32.contract import ABI
 from kube32.model.call_rules import CallRules
 from kube32.wasm import HttpCall, Instance, Mount, PodExit, Trap
 
+pytestmark = pytest.mark.tier("medium")
+
+
 EDGES = (0, 1, 4, 511, 65531, 65532, 65535, 65536, 0x7FFFFFFF, 0x80000000, 0xFFFFFFFF)
 ROUNDS = 60
 WORDS = 12

@@ -9,7 +9,7 @@ from tests.unit.wasm.conftest import Lab, freeze
 from kube32.contract import LIMITS
 from kube32.formats.k32s import decode
 
-pytestmark = pytest.mark.tier("slow")
+pytestmark = pytest.mark.tier("medium")
 
 
 PAGE = 65536

@@ -9,6 +9,9 @@ from tests.unit.api.server import Modules
 
 from kube32.api.admission.modules import pin_changed, pin_module
 
+pytestmark = pytest.mark.tier("medium")
+
+
 Refusals = Callable[[dict[str, Any]], list[str]]
 INLINE, SHA = "kube32.io/wasm-base64", "kube32.io/wasm-sha256"
 PATH = f"metadata.annotations[{INLINE}]: "

@@ -7,6 +7,9 @@ import pytest
 
 from kube32.contract import text
 
+pytestmark = pytest.mark.tier("medium")
+
+
 Refusals = Callable[[dict[str, Any]], list[str]]
 Admit = Callable[[dict[str, Any]], dict[str, Any]]
 HTTP = {"httpGet": {"path": "/healthz", "port": 80}}

@@ -10,6 +10,9 @@ from tests.unit.api.server import Api
 
 from kube32.contract import Limits, limits_for, text
 
+pytestmark = pytest.mark.tier("medium")
+
+
 CORE = "/api/v1/namespaces/default"
 APPS = "/apis/apps/v1/namespaces/default"
 MAP = f"{CORE}/configmaps/a"

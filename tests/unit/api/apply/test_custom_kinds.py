@@ -7,6 +7,9 @@ from tests.unit.api.apply.conftest import Applier, owners
 from tests.unit.api.custom.conftest import CRDS, TABS, crontab, definition, with_schema
 from tests.unit.api.server import Api
 
+pytestmark = pytest.mark.tier("medium")
+
+
 TAB = f"{TABS}/tab"
 PARTS = {
     "type": "object",

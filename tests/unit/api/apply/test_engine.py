@@ -22,6 +22,9 @@ from kube32.api.apply.owners import (
     given as given_entries,
 )
 
+pytestmark = pytest.mark.tier("medium")
+
+
 SCHEMA = {
     "type": "object",
     "properties": {
@@ -93,7 +96,6 @@ def owns_only_what_is_there(obj: dict[str, Any], owners: Owners) -> bool:
     return all(not field_sets.difference(owner.fields, there) for owner in owners.values())
 
 
-@pytest.mark.tier("slow")
 @given(CONFIGS)
 def test_what_is_applied_to_nothing_is_what_is_there(config: dict[str, Any]) -> None:
     obj, owners = apply({}, config, {})
@@ -101,7 +103,6 @@ def test_what_is_applied_to_nothing_is_what_is_there(config: dict[str, Any]) -> 
     assert owns_only_what_is_there(obj, owners)
 
 
-@pytest.mark.tier("slow")
 @given(CONFIGS, CONFIGS)
 def test_an_apply_that_is_repeated_changes_nothing(live: dict[str, Any], config: dict[str, Any]) -> None:
     live_owners = apply({}, live, {}, "other")[1]
@@ -115,7 +116,6 @@ def _flip(
     return made[0], config, made[1]
 
 
-@pytest.mark.tier("slow")
 @given(CONFIGS, CONFIGS)
 def test_the_only_applier_gets_exactly_what_it_applied_last(
     first: dict[str, Any], second: dict[str, Any]
@@ -126,7 +126,6 @@ def test_the_only_applier_gets_exactly_what_it_applied_last(
     assert owns_only_what_is_there(obj, owners)
 
 
-@pytest.mark.tier("slow")
 @given(CONFIGS, CONFIGS)
 def test_what_one_applier_drops_and_another_has_stays(mine: dict[str, Any], theirs: dict[str, Any]) -> None:
     obj, owners = apply({}, mine, {}, "a")
@@ -140,7 +139,6 @@ def test_what_one_applier_drops_and_another_has_stays(mine: dict[str, Any], thei
     assert obj == nothing and entries_of(owners) == []
 
 
-@pytest.mark.tier("slow")
 @given(CONFIGS, CONFIGS)
 def test_fields_with_the_same_value_are_shared_and_never_in_conflict(
     mine: dict[str, Any], theirs: dict[str, Any]
@@ -158,7 +156,6 @@ def test_fields_with_the_same_value_are_shared_and_never_in_conflict(
     assert [owner.fields for owner in both.values()][:1] * len(both) == [o.fields for o in both.values()]
 
 
-@pytest.mark.tier("slow")
 @given(CONFIGS, CONFIGS)
 def test_an_update_takes_what_it_changes_from_everybody_else(
     old: dict[str, Any], new: dict[str, Any]
@@ -174,7 +171,6 @@ def test_an_update_takes_what_it_changes_from_everybody_else(
             assert not field_sets.intersection(owner.fields, taken)
 
 
-@pytest.mark.tier("slow")
 @given(CONFIGS, CONFIGS)
 def test_entries_are_read_back_as_they_were_written(mine: dict[str, Any], theirs: dict[str, Any]) -> None:
     obj, owners = apply({}, mine, {}, "a")
@@ -190,7 +186,6 @@ STEPS = st.lists(
 )
 
 
-@pytest.mark.tier("slow")
 @given(STEPS)
 def test_whatever_happens_owners_own_what_is_there_and_appliers_have_what_they_applied(steps: Any) -> None:
     obj: dict[str, Any] = {"metadata": {"name": "x"}}

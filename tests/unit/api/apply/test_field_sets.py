@@ -9,6 +9,9 @@ from hypothesis import strategies as st
 from kube32.api.apply import field_sets
 from kube32.api.apply.field_sets import FieldSet, difference, intersection, paths, read, union
 
+pytestmark = pytest.mark.tier("medium")
+
+
 ELEMENTS = ["f:a", "f:b", 'k:{"name":"x"}', 'k:{"name":"y"}', 'v:"s"', "v:1", "i:0"]
 PLACES = st.recursive(
     st.just({}),
@@ -34,7 +37,6 @@ def _keys(places: FieldSet) -> Any:
         yield from _keys(inner)
 
 
-@pytest.mark.tier("slow")
 @given(SETS, SETS)
 def test_union_difference_and_intersection_are_those_of_the_paths(a: FieldSet, b: FieldSet) -> None:
     assert members(union(a, b)) == members(a) | members(b)
@@ -42,7 +44,6 @@ def test_union_difference_and_intersection_are_those_of_the_paths(a: FieldSet, b
     assert members(intersection(a, b)) == members(a) & members(b)
 
 
-@pytest.mark.tier("slow")
 @given(SETS, SETS, SETS)
 def test_union_is_commutative_associative_and_idempotent(a: FieldSet, b: FieldSet, c: FieldSet) -> None:
     assert union(a, b) == union(b, a)
@@ -50,14 +51,12 @@ def test_union_is_commutative_associative_and_idempotent(a: FieldSet, b: FieldSe
     assert union(a, a) == a == union(a, {})
 
 
-@pytest.mark.tier("slow")
 @given(SETS, SETS)
 def test_results_are_canonical_so_that_equal_sets_are_written_alike(a: FieldSet, b: FieldSet) -> None:
     for made in (union(a, b), difference(a, b), intersection(a, b)):
         assert is_canonical(made)
 
 
-@pytest.mark.tier("slow")
 @given(SETS, SETS)
 def test_operations_leave_their_operands_alone(a: FieldSet, b: FieldSet) -> None:
     before = repr((a, b))
@@ -65,7 +64,6 @@ def test_operations_leave_their_operands_alone(a: FieldSet, b: FieldSet) -> None
     assert repr((a, b)) == before
 
 
-@pytest.mark.tier("slow")
 @given(SETS, SETS)
 def test_a_set_is_its_difference_and_its_intersection(a: FieldSet, b: FieldSet) -> None:
     assert union(difference(a, b), intersection(a, b)) == a

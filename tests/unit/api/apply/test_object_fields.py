@@ -8,6 +8,9 @@ from kube32.api.apply import nodes, object_fields, typed
 from kube32.api.apply.nodes import ANY, ITEMS, LEAF, MAP, SET
 from kube32.api.apply.object_fields import NotTyped
 
+pytestmark = pytest.mark.tier("medium")
+
+
 POD, DEPLOYMENT, SERVICE = (nodes.of_kind(kind) for kind in ("Pod", "Deployment", "Service"))
 
 

@@ -7,6 +7,9 @@ from tests.support import objects
 from tests.unit.api.apply.conftest import Applier, owners
 from tests.unit.api.server import Api
 
+pytestmark = pytest.mark.tier("medium")
+
+
 CORE = "/api/v1/namespaces/default"
 MAP = f"{CORE}/configmaps/a"
 

@@ -11,7 +11,7 @@ from kube32.api.computed import Views
 from kube32.contract import LIMITS, resource_of
 from kube32.store import Change, NotFound, Store
 
-pytestmark = pytest.mark.tier("slow")
+pytestmark = pytest.mark.tier("medium")
 
 
 Obj = dict[str, Any]

@@ -5,6 +5,8 @@ from typing import Any
 import pytest
 from tests.unit.api.computed.conftest import CREATED, SLICES, SPACE, Cluster
 
+pytestmark = pytest.mark.tier("medium")
+
 
 def ips(subset: dict[str, Any], part: str = "addresses") -> list[str]:
     return [a["ip"] for a in subset.get(part, [])]

@@ -7,6 +7,9 @@ import pytest
 from tests.unit.api.computed.conftest import SPACE, Cluster
 from tests.unit.api.server import Frames
 
+pytestmark = pytest.mark.tier("medium")
+
+
 ENDPOINTS = f"{SPACE}/endpoints"
 
 

@@ -7,6 +7,9 @@ from tests.unit.api.computed.conftest import CREATED, Cluster
 
 from kube32.model.template_hash import template_hash
 
+pytestmark = pytest.mark.tier("medium")
+
+
 Obj = dict[str, Any]
 SETS = "/apis/apps/v1/namespaces/default/replicasets"
 NEVER = "9999-01-01T00:00:00Z"

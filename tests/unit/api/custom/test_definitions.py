@@ -10,6 +10,9 @@ from tests.unit.api.server import Api, make_server
 from kube32.contract import limits_for
 from kube32.store import StorageFull
 
+pytestmark = pytest.mark.tier("medium")
+
+
 NAME = "crontabs.stable.example.com"
 
 

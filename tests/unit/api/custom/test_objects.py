@@ -8,6 +8,9 @@ import pytest
 from tests.unit.api.custom.conftest import CRDS, CRONTAB, TABS, crontab, definition, with_schema
 from tests.unit.api.server import Api
 
+pytestmark = pytest.mark.tier("medium")
+
+
 TABLE = {"Accept": "application/json;as=Table;g=meta.k8s.io;v=v1"}
 PARTIAL = {"Accept": "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1"}
 NAME = "crontabs.stable.example.com"

@@ -12,6 +12,9 @@ from kube32.api.custom.jsonpath import JsonPath, PathError
 from kube32.api.custom.regex import Regex, TooMuchWork
 from kube32.api.custom.regex_syntax import PatternError
 
+pytestmark = pytest.mark.tier("medium")
+
+
 OBJECT: dict[str, Any] = {
     "metadata": {"name": "a", "annotations": {"example.com/x": "y"}},
     "spec": {"items": [{"n": 1, "v": "one"}, {"n": 2, "v": "two"}, {"n": 3}]},
@@ -55,7 +58,6 @@ def test_a_path_that_cannot_be_read_is_refused(path: str) -> None:
         JsonPath(path)
 
 
-@pytest.mark.tier("slow")
 @given(st.text(alphabet=".[]*?@()'\"=<>!:,ab01-\\{} ", max_size=40))
 def test_any_text_is_a_path_or_refused(text: str) -> None:
     try:
@@ -134,7 +136,6 @@ def test_a_pattern_matches_what_pythons_own_engine_matches(pattern: str) -> None
         assert compiled.search(text, [10_000]) == bool(python.search(text)), text
 
 
-@pytest.mark.tier("slow")
 @given(st.text(alphabet="ab|*+?(){}[]^$.\\12,-dwsbpL:", max_size=30), st.text(alphabet="ab1 \n", max_size=20))
 def test_any_text_is_a_pattern_or_refused(pattern: str, text: str) -> None:
     try:

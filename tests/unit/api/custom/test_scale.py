@@ -1,7 +1,11 @@
 """The scale subresource of custom kinds and of Deployments."""
 
+import pytest
 from tests.unit.api.custom.conftest import TABS, crontab
 from tests.unit.api.server import Api
+
+pytestmark = pytest.mark.tier("medium")
+
 
 PATH = f"{TABS}/tab/scale"
 TABLE = {"Accept": "application/json;as=Table;g=meta.k8s.io;v=v1"}

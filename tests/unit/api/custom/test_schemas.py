@@ -12,6 +12,9 @@ from kube32.api.custom.regex import TooMuchWork
 from kube32.api.custom.schema import compile_schema
 from kube32.api.custom.validation import Check
 
+pytestmark = pytest.mark.tier("medium")
+
+
 STRING: dict[str, Any] = {"type": "string"}
 SPEC = "spec.versions[0].schema.openAPIV3Schema.properties[spec]"
 

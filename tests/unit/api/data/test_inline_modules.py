@@ -18,6 +18,9 @@ from kube32.store import Journal
 from kube32.store.flash_memory import MemoryFlash
 from kube32.store.journal import open_log
 
+pytestmark = pytest.mark.tier("medium")
+
+
 Obj = dict[str, Any]
 Kubectl = Callable[..., Awaitable[str]]
 PODS, DEPLOYMENTS = "/api/v1/namespaces/default/pods", "/apis/apps/v1/namespaces/default/deployments"

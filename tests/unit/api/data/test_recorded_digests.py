@@ -1,6 +1,10 @@
 """A workload's status.modules is written by clients, so its values are not file names."""
 
+import pytest
+
 from kube32.conformance.samples import SAMPLES
+
+pytestmark = pytest.mark.tier("medium")
 
 
 async def test_a_path_in_a_status_deletes_no_file(api, tmp_path):

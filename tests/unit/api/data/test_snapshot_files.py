@@ -19,6 +19,9 @@ from kube32.formats.k32s import Snapshot, encode
 from kube32.sim.inprocess import InProcessTransport
 from kube32.store import Store
 
+pytestmark = pytest.mark.tier("medium")
+
+
 CKPT = resource_of("Checkpoint")
 
 

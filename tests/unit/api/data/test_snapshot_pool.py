@@ -8,6 +8,9 @@ from kube32.api.data.snapshot_files import SnapshotFacts
 from kube32.api.data.snapshot_pool import NoRoom, SnapshotPool, SnapshotTooLarge
 from kube32.contract import LIMITS, limits_for
 
+pytestmark = pytest.mark.tier("medium")
+
+
 FACTS = SnapshotFacts("a" * 64, "b" * 64, 5)
 LIMIT = 1000
 
@@ -155,7 +158,6 @@ def test_forgetting_frees_the_room() -> None:
 Step = tuple[str, str, int]
 
 
-@pytest.mark.tier("slow")
 @given(
     st.lists(
         st.tuples(st.sampled_from(["put", "cut", "forget"]), st.sampled_from("abcd"), st.integers(0, 700))

@@ -13,6 +13,9 @@ from kube32.api.schema.catalog import Catalog
 from kube32.api.status import ApiFailure
 from kube32.contract import RESOURCES
 
+pytestmark = pytest.mark.tier("medium")
+
+
 CATALOG = Catalog("sim")
 
 

@@ -3,6 +3,9 @@
 import pytest
 from tests.unit.api.server import Api
 
+pytestmark = pytest.mark.tier("medium")
+
+
 PUBLIC = ["/healthz", "/livez", "/readyz", "/version"]
 
 

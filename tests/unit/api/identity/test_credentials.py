@@ -24,6 +24,8 @@ from kube32.contract import LIMITS
 from kube32.model.join_secrets import NO_END, join_secret
 from kube32.store import Store
 
+pytestmark = pytest.mark.tier("medium")
+
 
 @pytest.fixture
 def credentials(tmp_path: Path) -> Credentials:

@@ -10,6 +10,9 @@ from tests.unit.api.server import Api
 
 from kube32.api.http import Request
 
+pytestmark = pytest.mark.tier("medium")
+
+
 MakePerson = Callable[..., Awaitable[Person]]
 WHOAMI = "/apis/authentication.k8s.io/v1/selfsubjectreviews"
 REVIEW = {"apiVersion": "authentication.k8s.io/v1", "kind": "SelfSubjectReview"}

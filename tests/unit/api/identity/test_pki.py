@@ -17,6 +17,8 @@ from kube32.api.identity import pki
 from kube32.console.errors import UserError
 from kube32.contract import LIMITS
 
+pytestmark = pytest.mark.tier("medium")
+
 
 @pytest.fixture
 def authority(tmp_path: Path) -> pki.Authority:

@@ -18,6 +18,9 @@ from kube32.api.identity.accounts import KEY_FILE, Accounts
 from kube32.console.errors import UserError
 from kube32.contract import LIMITS
 
+pytestmark = pytest.mark.tier("medium")
+
+
 NS = "/api/v1/namespaces/default"
 ACCOUNT = {"apiVersion": "v1", "kind": "ServiceAccount", "metadata": {"name": "robot"}}
 POD = {

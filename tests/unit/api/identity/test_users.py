@@ -21,6 +21,9 @@ from kube32.console.errors import UserError
 from kube32.contract import LIMITS
 from kube32.store import Store
 
+pytestmark = pytest.mark.tier("medium")
+
+
 USERS = "/apis/kube32.io/v1/users"
 MakePerson = Callable[..., Awaitable[Person]]
 _SHOWN = {x509.NameOID.COMMON_NAME: "commonName", x509.NameOID.ORGANIZATION_NAME: "organizationName"}

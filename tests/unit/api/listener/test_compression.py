@@ -8,6 +8,9 @@ from kube32.api.http import Response
 from kube32.api.listener.compression import compressed
 from kube32.contract import LIMITS, limits_for
 
+pytestmark = pytest.mark.tier("medium")
+
+
 LARGE = b'{"items":[' + b'"x",' * LIMITS.api_compress_bytes + b'"x"]}'
 
 

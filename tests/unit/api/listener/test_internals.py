@@ -3,10 +3,13 @@
 import asyncio
 import inspect
 
+import pytest
 from aiohttp import ClientSession, web
 from tests.patience import PATIENCE_S
 
 from kube32.api.listener import internals
+
+pytestmark = pytest.mark.tier("medium")
 
 
 async def _unused(request: web.BaseRequest) -> web.StreamResponse:

@@ -16,6 +16,9 @@ from kube32.api.listener.connection import set_keepalive
 from kube32.api.listener.https import HttpsListener
 from kube32.contract import Limits, limits_for
 
+pytestmark = pytest.mark.tier("medium")
+
+
 CORE = "/api/v1/namespaces/default"
 
 

@@ -20,6 +20,9 @@ from kube32.api.server import ApiServer
 from kube32.contract import LIMITS, VERSIONS, Limits
 from kube32.formats.k32s import Snapshot, encode
 
+pytestmark = pytest.mark.tier("medium")
+
+
 DATA = "/apis/kube32.io/v1/namespaces/default/checkpoints/save-1/data"
 
 

@@ -16,6 +16,8 @@ from kube32.api.nodes.kubelets import KubeletConnector
 from kube32.api.status import ApiFailure
 from kube32.contract import LIMITS
 
+pytestmark = pytest.mark.tier("medium")
+
 
 async def hello(request: web.Request) -> web.Response:
     return web.Response(text="hello")

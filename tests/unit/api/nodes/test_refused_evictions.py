@@ -2,7 +2,11 @@
 
 from typing import Any
 
+import pytest
+
 from kube32.api.nodes.refused_evictions import RefusedEvictions
+
+pytestmark = pytest.mark.tier("medium")
 
 
 def pod(uid: str, node: str) -> dict[str, Any]:

@@ -8,6 +8,9 @@ import pytest
 from kube32.api import tables
 from kube32.contract import resource_of
 
+pytestmark = pytest.mark.tier("medium")
+
+
 NOW = 1_800_000_000.0
 
 

@@ -15,6 +15,9 @@ from kube32.api.schema import schemas
 from kube32.api.status import ApiFailure
 from kube32.contract import RESOURCES, resource_of
 
+pytestmark = pytest.mark.tier("medium")
+
+
 POD = resource_of("Pod")
 
 
@@ -223,7 +226,6 @@ JSON = st.recursive(
 )
 
 
-@pytest.mark.tier("slow")
 @given(
     st.sampled_from(RESOURCES), st.dictionaries(st.sampled_from(["metadata", "spec", "status", "data"]), JSON)
 )
@@ -238,7 +240,6 @@ def test_any_json_is_decoded_or_refused_with_400(resource: Any, obj: dict[str, A
     assert again == obj
 
 
-@pytest.mark.tier("slow")
 @given(st.binary(max_size=40))
 def test_any_bytes_in_base64_are_taken(data: bytes) -> None:
     obj: dict[str, Any] = {"data": {"a": base64.b64encode(data).decode()}}

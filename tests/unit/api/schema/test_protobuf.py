@@ -12,6 +12,9 @@ from tests.unit.api.server import Api
 from kube32.api.schema import protobuf, schemas
 from kube32.contract.data import load
 
+pytestmark = pytest.mark.tier("medium")
+
+
 CORE = "/api/v1/namespaces/default"
 MEDIA = "application/vnd.kubernetes.protobuf"
 # What kubectl 1.37 sends for `kubectl create namespace t1`.
@@ -134,7 +137,6 @@ async def test_broken_bodies_are_a_status(api: Api, body: bytes, code: int, said
     assert said in answer.message
 
 
-@pytest.mark.tier("slow")
 @given(st.binary(max_size=80), st.sampled_from(["Pod", "Event", "Node", "Secret"]))
 def test_any_bytes_are_read_or_refused(data: bytes, kind: str) -> None:
     try:

@@ -8,6 +8,9 @@ from hypothesis import strategies as st
 
 from kube32.api.schema import protobuf
 
+pytestmark = pytest.mark.tier("medium")
+
+
 # kubectl create namespace foo; create configmap s --from-literal=a=b; create secret generic s (the same)
 NAMESPACE = (
     "6b3873000a0f0a02763112094e616d657370616365121b0a130a03666f6f12001a0022002a003200380042001200"
@@ -113,7 +116,6 @@ def test_malformed_bytes_are_refused(data: bytes) -> None:
         protobuf.decode(data)
 
 
-@pytest.mark.tier("slow")
 @given(st.sampled_from([NAMESPACE, CONFIGMAP, SECRET]), st.data())
 def test_any_damage_is_read_or_refused_and_never_breaks_the_reader(source: str, data: Any) -> None:
     damaged = bytearray(bytes.fromhex(source))

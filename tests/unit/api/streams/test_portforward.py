@@ -3,12 +3,16 @@
 import asyncio
 import struct
 
+import pytest
 from tests.patience import PATIENCE_S
 from tests.unit.api.spdy_peer import Peer, control
 
 from kube32.api.listener.channel import Channel
 from kube32.api.streams.portforward import Forward
 from kube32.contract import LIMITS
+
+pytestmark = pytest.mark.tier("medium")
+
 
 _RESET, _PING = 3, 6
 

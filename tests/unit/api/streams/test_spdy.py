@@ -20,13 +20,14 @@ from kube32.api.streams.spdy import (
 )
 from kube32.api.streams.spdy_dictionary import DICTIONARY
 
+pytestmark = pytest.mark.tier("medium")
+
 
 def test_the_dictionary_is_that_of_spdy_3() -> None:
     assert len(DICTIONARY) == 1423
     assert zlib.adler32(DICTIONARY) == 0xE3C6A7C2
 
 
-@pytest.mark.tier("slow")
 @given(st.integers(1, 40))
 def test_frames_are_read_however_they_are_cut(size: int) -> None:
     peer = Peer()
@@ -97,7 +98,6 @@ def test_a_cut_header_block_is_refused() -> None:
         list(Decoder().feed(control(1, b"\0" * 10 + block)))
 
 
-@pytest.mark.tier("slow")
 @given(st.binary(max_size=400))
 def test_no_bytes_crash_the_decoder(data: bytes) -> None:
     try:

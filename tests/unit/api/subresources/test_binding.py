@@ -6,6 +6,9 @@ import pytest
 from tests.support import objects
 from tests.unit.api.server import Api
 
+pytestmark = pytest.mark.tier("medium")
+
+
 CORE = "/api/v1/namespaces/default"
 
 

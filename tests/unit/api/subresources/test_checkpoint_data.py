@@ -17,6 +17,9 @@ from kube32.api.subresources.checkpoint_data import handle
 from kube32.contract import LIMITS, Limits, resource_of
 from kube32.formats.k32s import Snapshot, encode
 
+pytestmark = pytest.mark.tier("medium")
+
+
 DATA = "/apis/kube32.io/v1/namespaces/default/checkpoints/save-1/data"
 KEY = resource_of("Checkpoint").object_key("default", "save-1")
 

@@ -21,6 +21,9 @@ from kube32.contract import JOIN, LIMITS, VERSIONS, Limits
 from kube32.model.join_secrets import joins
 from kube32.store import Store
 
+pytestmark = pytest.mark.tier("medium")
+
+
 PATH = "/apis/kube32.io/v1/join"
 
 

@@ -16,6 +16,9 @@ from kube32.api.status import ApiFailure
 from kube32.api.subresources import metrics
 from kube32.contract import LIMITS
 
+pytestmark = pytest.mark.tier("medium")
+
+
 BASE = "/apis/metrics.k8s.io/v1beta1"
 PODS = f"{BASE}/namespaces/default/pods"
 MI = 1 << 20

@@ -21,6 +21,9 @@ from kube32.api.status import ApiFailure
 from kube32.api.subresources.module_data import handle
 from kube32.contract import LIMITS, Limits, resource_of
 
+pytestmark = pytest.mark.tier("medium")
+
+
 DATA = "/apis/kube32.io/v1/modules/counter/data"
 KEY = resource_of("Module").object_key("", "counter")
 

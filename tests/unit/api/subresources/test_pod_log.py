@@ -15,6 +15,9 @@ from kube32.api.subresources import pod_log
 from kube32.api.subresources.pod_log import handle
 from kube32.contract import LIMITS, Limits, resource_of
 
+pytestmark = pytest.mark.tier("medium")
+
+
 LOG = "/api/v1/namespaces/default/pods/echo/log"
 
 

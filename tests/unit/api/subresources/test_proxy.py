@@ -16,6 +16,9 @@ from kube32.api.status import ApiFailure
 from kube32.api.subresources.proxy import node_proxy, pod_proxy
 from kube32.contract import LIMITS, Limits
 
+pytestmark = pytest.mark.tier("medium")
+
+
 PODS = "/api/v1/namespaces/default/pods"
 
 

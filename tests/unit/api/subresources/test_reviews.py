@@ -7,6 +7,9 @@ import pytest
 from tests.unit.api.people import Person
 from tests.unit.api.server import Api
 
+pytestmark = pytest.mark.tier("medium")
+
+
 MakePerson = Callable[..., Awaitable[Person]]
 GET_PODS = {"namespace": "default", "verb": "get", "resource": "pods"}
 GET_SECRETS = {"namespace": "default", "verb": "get", "resource": "secrets"}

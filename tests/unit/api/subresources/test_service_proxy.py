@@ -15,6 +15,9 @@ from kube32.api.status import ApiFailure
 from kube32.api.subresources import service_proxy
 from kube32.contract import LIMITS, Limits
 
+pytestmark = pytest.mark.tier("medium")
+
+
 SERVICES = "/api/v1/namespaces/default/services"
 FROZEN = {"Retry-After": "1", "X-Kube32-Frozen": "uid"}
 NOT_HERE = {"X-Kube32-Not-Here": "true"}

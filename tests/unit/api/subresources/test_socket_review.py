@@ -13,6 +13,9 @@ from kube32.net import mock_log
 from kube32.proxy.socket_gateway import SocketGateway
 from kube32.proxy.table import RouteTable
 
+pytestmark = pytest.mark.tier("medium")
+
+
 NODE = "198.51.100.7"
 OUTSIDE = "203.0.113.9"
 NOT_GRANTED = {"error": -1, "cause": text.sockets.not_granted()}

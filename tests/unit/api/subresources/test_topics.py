@@ -13,6 +13,9 @@ from kube32.api.status import ApiFailure
 from kube32.api.subresources.topics import handle
 from kube32.contract import LIMITS, Limits, resource_of
 
+pytestmark = pytest.mark.tier("medium")
+
+
 # For events that are to time out.
 # The request must reach the kubelet within this limit, also on a busy machine.
 SHORT = pytest.mark.parametrize("limits", [LIMITS.replace(topic_delivery_ms=2000)], ids=["2 s"])

@@ -38,7 +38,7 @@ def merged_by_the_rfc(target: Any, patch: Any) -> Any:
     return patch
 
 
-@pytest.mark.tier("slow")
+@pytest.mark.tier("medium")
 @given(JSON_VALUES, JSON_VALUES)
 def test_merge_patch_is_the_one_of_rfc_7386(target: Any, patch: Any) -> None:
     expected = merged_by_the_rfc(copy.deepcopy(target), copy.deepcopy(patch))
@@ -286,7 +286,7 @@ def test_a_malformed_strategic_patch_is_refused(patch: Any) -> None:
         strategic(document, patch)
 
 
-@pytest.mark.tier("slow")
+@pytest.mark.tier("medium")
 @given(JSON_VALUES.filter(lambda v: isinstance(v, dict)), JSON_VALUES.filter(lambda v: isinstance(v, dict)))
 def test_strategic_merge_without_merge_keys_is_a_merge_patch(target: Any, patch: Any) -> None:
     where = {"metadata": {"annotations": patch}}

@@ -18,7 +18,7 @@ from kube32.api.http import Response
 from kube32.api.server import ApiServer
 from kube32.contract import limits_for
 
-pytestmark = pytest.mark.tier("slow")
+pytestmark = pytest.mark.tier("medium")
 
 
 SPACE = "/api/v1/namespaces/default"

@@ -13,6 +13,9 @@ from tests.unit.build.device.conftest import new_chip
 from tests.unit.build.device.scripted_board import holds
 from tests.unit.build.device.web import Files, served
 
+pytestmark = pytest.mark.tier("medium")
+
+
 TOP = "kube32-devkit"
 
 

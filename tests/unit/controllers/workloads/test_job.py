@@ -8,6 +8,9 @@ from tests.unit.controllers.workloads.world import World, job
 
 from kube32.contract import LIMITS
 
+pytestmark = pytest.mark.tier("medium")
+
+
 FINALIZER = "batch.kubernetes.io/job-tracking"
 SOON = LIMITS.replace(job_backoff_initial_ms=50)
 

@@ -2,8 +2,12 @@
 
 import hashlib
 
+import pytest
 from tests.unit.controllers.peers import WASM, Obj
 from tests.unit.controllers.workloads.world import World, daemon_set, deployment, job
+
+pytestmark = pytest.mark.tier("medium")
+
 
 PIN = "kube32.io/wasm-sha256"
 # With a custom section, so that the digest differs.

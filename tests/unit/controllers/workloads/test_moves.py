@@ -9,6 +9,8 @@ from tests.unit.controllers.workloads.world import World, deployment
 
 from kube32.contract import NAMES
 
+pytestmark = pytest.mark.tier("medium")
+
 
 def other(node: str) -> str:
     return {"a": "b", "b": "c", "c": "a"}[node]

@@ -16,6 +16,8 @@ from kube32.controllers.workloads.pods import in_batches
 from kube32.controllers.workloads.selectors import matches
 from kube32.model.template_hash import template_hash
 
+pytestmark = pytest.mark.tier("medium")
+
 
 def pod(
     name: str, *, node: str = "a", phase: str = "Running", ready: str = "2026-01-01T00:00:00Z", **more: Any
@@ -68,7 +70,6 @@ def test_pods_with_neighbours_go_earlier_and_those_that_move_last() -> None:
     assert [p["metadata"]["name"] for p in moving] == ["serves", "moves"]
 
 
-@pytest.mark.tier("slow")
 @given(st.sets(st.integers(0, 300)))
 def test_spans_of_indexes_read_back(indexes: set[int]) -> None:
     assert parse_spans(spans(indexes), 301) == indexes

@@ -10,6 +10,9 @@ from tests.unit.controllers.workloads.world import daemon_set, deployment, job, 
 from kube32.client.api import ApiError
 from kube32.contract import LIMITS
 
+pytestmark = pytest.mark.tier("medium")
+
+
 REJECTED = {"phase": "Failed", "reason": "CapabilityAdmissionFailed", "message": "GPIO 19 is reserved"}
 RECREATE = {"type": "Recreate"}
 

@@ -12,6 +12,8 @@ from tests.unit.controllers.workloads.world import LABELS, World, deployment
 from kube32.client.informer import Informer
 from kube32.model.pod_address import pod_address
 
+pytestmark = pytest.mark.tier("medium")
+
 
 def endpoints(obj: Obj | None) -> list[tuple[str, str]]:
     """Pod and node of each address that takes requests."""

@@ -11,6 +11,8 @@ from tests.unit.controllers.workloads.world import deployment
 from kube32.controllers.workloads.deployments import rollout
 from kube32.controllers.workloads.deployments.history import Revision
 
+pytestmark = pytest.mark.tier("medium")
+
 
 def rolling(replicas: int, surge: Any = "25%", unavailable: Any = "25%") -> Obj:
     pace = {"maxSurge": surge, "maxUnavailable": unavailable}
@@ -69,7 +71,6 @@ def test_broken_old_pods_go_before_those_that_serve() -> None:
 shares = st.one_of(st.integers(0, 4), st.integers(0, 100).map(lambda p: f"{p}%"))
 
 
-@pytest.mark.tier("slow")
 @given(replicas=st.integers(0, 8), surge=shares, unavailable=shares, data=st.data())
 def test_every_rollout_ends_and_keeps_to_its_bounds(
     replicas: int, surge: Any, unavailable: Any, data: st.DataObject
@@ -97,7 +98,6 @@ def test_every_rollout_ends_and_keeps_to_its_bounds(
     assert (old.replicas, new.replicas) == (0, replicas)
 
 
-@pytest.mark.tier("slow")
 @given(
     sizes=st.lists(st.integers(1, 6), min_size=2, max_size=4),
     before=st.integers(1, 12),

@@ -4,8 +4,12 @@ import asyncio
 from collections.abc import AsyncIterator
 from typing import Any
 
+import pytest
 from tests.unit.controllers.peers import Obj
 from tests.unit.controllers.workloads.world import World, daemon_set, deployment, job
+
+pytestmark = pytest.mark.tier("medium")
+
 
 LATE = ("/api/v1/pods", "/apis/apps/v1/deployments", "/apis/apps/v1/daemonsets", "/apis/batch/v1/jobs")
 DELAY_S = 0.15

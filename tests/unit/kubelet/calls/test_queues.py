@@ -14,7 +14,7 @@ def event(number: int) -> HeldEvent:
     return HeldEvent("t", bytes([number]))
 
 
-@pytest.mark.tier("slow")
+@pytest.mark.tier("medium")
 @given(st.integers(10, 5000), st.floats(0, 1000))
 def test_missed_ticks_become_one_and_keep_the_beat(interval_ms: int, late_s: float) -> None:
     ticks = Ticks(interval_ms)
@@ -42,7 +42,7 @@ def test_a_pod_that_asks_for_its_next_tick_gets_it_at_that_time() -> None:
     assert ticks.wait_s(1.01) == pytest.approx(1.0)
 
 
-@pytest.mark.tier("slow")
+@pytest.mark.tier("medium")
 @given(st.integers(0, 64), st.integers(0, 20), st.integers(0, 20))
 def test_no_event_is_lost_or_told_twice(waiting: int, before_seal: int, after_seal: int) -> None:
     """What waited, what was taken while frozen, what the snapshot carries and what is late add up."""
