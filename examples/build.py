@@ -17,7 +17,7 @@ from kube32_build.generate.driver_header import driver_header
 
 from kube32.console.errors import UserError
 from kube32.contract import devices
-from kube32.contract.hardware import _latin1_columns
+from kube32.contract.hardware import latin1_columns
 from kube32.model.rule_reasons import Note
 from kube32.page import format as page_format
 from kube32.rules import format as rules_format
@@ -62,7 +62,7 @@ def names() -> list[str]:
 
 def font_header() -> str:
     """The contract's font for drivers: the five columns of each glyph, with the top pixel in bit 0."""
-    columns = _latin1_columns()
+    columns = latin1_columns()
     return f"static const unsigned char font[] = {{{', '.join(map(str, columns))}}};\n"
 
 

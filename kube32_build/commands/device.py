@@ -477,7 +477,7 @@ def doctor(as_json: bool, must_build: bool = False) -> None:
 
     Prints how to fix each problem. Exits with 2 if this computer cannot flash a board.
     """
-    from kube32_build.device.doctor import _BUILDERS, findings
+    from kube32_build.device.doctor import BUILDERS, findings
 
     found = list(findings())
     if as_json:
@@ -486,7 +486,7 @@ def doctor(as_json: bool, must_build: bool = False) -> None:
         print(f"{'ok  ' if not one.remedy else 'no  ' if one.is_needed else 'note'} {one.what}: {one.found}")
         if one.remedy:
             print(f"     {one.remedy}")
-    cannot_build = any(one.remedy and one.what in _BUILDERS for one in found)
+    cannot_build = any(one.remedy and one.what in BUILDERS for one in found)
     if cannot_build and not as_json:
         print("This computer cannot build the firmware. Flashing a prebuilt image needs no build.")
     if (must_build and cannot_build) or any(one.remedy and one.is_needed for one in found):

@@ -14,8 +14,8 @@ from kube32.formats import firmware_image
 from kube32.formats.firmware_image import FirmwareImage
 from kube32.operations.firmware import (
     Standing,
-    _pods_to_restart,
     image_of,
+    pods_to_restart,
     standings,
     update,
     why_not,
@@ -93,7 +93,7 @@ def update_node(
             return 0
         if why := why_not(node, image, older=older):
             raise UserError(why, 1)
-        restarted = await _pods_to_restart(cluster, restart, [node.node])
+        restarted = await pods_to_restart(cluster, restart, [node.node])
         if dry_run:
             print(f"{node.node}: would update from {node.version} to {image.version}, using {image.path}")
             return 0

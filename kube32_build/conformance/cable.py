@@ -22,7 +22,7 @@ def ask(port: Port, *commands: str) -> dict[str, Facts]:
     found = {}
     with _connection(port) as console:
         for command in commands:
-            answer = provisioning._ask(console, command, provisioning.ANSWER_S)
+            answer = provisioning.ask(console, command, provisioning.ANSWER_S)
             if answer is None:
                 raise UserError(f"the board at {port.path} is not responding on its console", Exit.BOARD)
             if answer.refused:
@@ -58,7 +58,7 @@ def reset(port: Port, patience_s: float) -> bool:
     began = time.monotonic()
     identity.reset(port)
     status = _await_status(port, patience_s, bool)
-    return status is None or provisioning._lives_since(began, status)
+    return status is None or provisioning.lives_since(began, status)
 
 
 def release(port: Port, patience_s: float) -> None:

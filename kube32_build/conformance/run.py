@@ -47,7 +47,7 @@ class BoardRun:
         """Finds wrong options before the board is touched."""
         board = self._request.board
         check_has_flash(board)
-        suite._selection(options)
+        suite.selection(options)
         if options.node not in ("", NODE_NAME):
             raise CannotRun(f'--node "{options.node}": the board is the node {NODE_NAME}')
         if options.power_cycle and not cluster.is_control_plane(board):

@@ -26,7 +26,7 @@ _END_OF = re.compile(r"K32_(?:OK|ERR):([A-Z]+)(?::|$)")
 _UNKNOWN = re.compile(r'K32_ERR:unknown command "(.*?)"(?:;|$)')
 _NO_COMMAND, _TOO_LONG = "K32_ERR:commands begin with", "K32_ERR:a line may have at most"
 # Not K32_CMD, which other firmware may echo.
-_KUBE32 = re.compile(r"32_(?:STATUS|NET|OK|ERR|BOOT|WAITING)")
+KUBE32 = re.compile(r"32_(?:STATUS|NET|OK|ERR|BOOT|WAITING)")
 _UNREADABLE = re.compile(rb"[^\t\r\n\x1b -~]")
 _STATUS_ROUNDS = 6
 _PAIR = re.compile(r'(\w+)=("[^"]*"|\S*)')
@@ -103,7 +103,7 @@ class Console:
             lines, self._pending = [*lines, self._pending], b""
         # A board sends frames until it notices that its link has gone.
         texts = [shown(rest) for line in lines if (rest := WHOLE_FRAME.sub(b"", line))]
-        self.shows_kube32 = self.shows_kube32 or any(map(_KUBE32.search, texts))
+        self.shows_kube32 = self.shows_kube32 or any(map(KUBE32.search, texts))
         if NAMES.beacon in texts:  # a board without its link repeats this every second
             texts = [text for text in texts if text != NAMES.beacon] + [NAMES.beacon] * (not self._has_beacon)
             self._has_beacon = True
@@ -146,7 +146,7 @@ class Console:
             facts = self._partial.setdefault(verb, {})
             if name == next(iter(facts), None):  # a reset cut the previous answer off
                 facts.clear()
-            is_joined = bool(_KUBE32.search(f"{name}={value}"))
+            is_joined = bool(KUBE32.search(f"{name}={value}"))
             self._is_damaged = is_joined or (self._is_damaged and bool(facts))
             facts[name] = value
         elif line.startswith(f"K32_{verb} "):

@@ -13,7 +13,7 @@ from kube32_build.compile import esp, pio
 from kube32_build.generate import project
 
 _ESPTOOL = (5, 7)
-_BUILDERS = ("ESP-IDF", "PlatformIO")
+BUILDERS = ("ESP-IDF", "PlatformIO")
 # Programs that open serial ports by themselves, and disturb whoever writes a board.
 _MEDDLERS = {
     "ModemManager": "it probes new serial ports as modems. Run sudo systemctl disable --now ModemManager",

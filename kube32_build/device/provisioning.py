@@ -216,7 +216,7 @@ def _reboot(console: Connection) -> None:
         status = _status_unless_lost(console)
         if status is None or _reason(status) == NAMES.console_restarting:
             return
-        if "uptimeMs" in status and _lives_since(began, status):
+        if "uptimeMs" in status and lives_since(began, status):
             return
 
 
@@ -280,7 +280,7 @@ def _network(console: Console) -> dict[str, str]:
     """The board's NET, once it has reported the same link ports twice."""
     facts: dict[str, str] = {}
     for attempt in range(2 * _ATTEMPTS):
-        previous, answer = facts, _ask(console, "NET", ANSWER_S)
+        previous, answer = facts, ask(console, "NET", ANSWER_S)
         facts = answer.facts if answer else {}
         if attempt and facts.get("linkPorts") == previous.get("linkPorts"):
             break
@@ -329,7 +329,7 @@ def succeeded(settings: Settings, facts: dict[str, str]) -> bool:
     return not settings.network or facts.get("networkState", "up") == "up"
 
 
-def _ask(console: Console, command: str, timeout_s: float) -> Answer | None:
+def ask(console: Console, command: str, timeout_s: float) -> Answer | None:
     """Repeats a command that gets no answer: a board that is booting or writing flash can miss it."""
     for _ in range(_ATTEMPTS):
         if answer := console.ask(command, timeout_s):
@@ -434,7 +434,7 @@ def await_result(port: Port, began: float, patience_s: float, settings: Settings
             with Connection(port, diagnosis) as console:
                 while time.monotonic() < began + patience_s and not diagnosis.is_looping:
                     status = console.status(1)
-                    if status and _lives_since(began, status):
+                    if status and lives_since(began, status):
                         facts, now = status, time.monotonic()
                         diagnosis.read_status(facts)
                         final_since = (final_since or now) if _is_final(settings, facts) else None
@@ -458,7 +458,7 @@ def await_result(port: Port, began: float, patience_s: float, settings: Settings
     return facts
 
 
-def _lives_since(began: float, facts: dict[str, str]) -> bool:
+def lives_since(began: float, facts: dict[str, str]) -> bool:
     """Whether these facts are of a node that started after that moment, as far as it tells."""
     if _reason(facts) == NAMES.console_restarting:
         return False

@@ -5,7 +5,7 @@ import time
 from collections.abc import Callable
 
 from kube32.formats.link_frames import LINK_LIMITS
-from kube32_build.device.console import _KUBE32, shown
+from kube32_build.device.console import KUBE32, shown
 from kube32_build.device.port_names import mac_of, shown_mac
 from kube32_build.link.records import Record
 
@@ -61,7 +61,7 @@ class Recognition:
     def take(self, raw: bytes) -> bool:
         """Reads a line of the console. Returns whether it responds to the link's own request."""
         line = shown(raw)
-        if _KUBE32.search(line) or _ROM.search(line):
+        if KUBE32.search(line) or _ROM.search(line):
             self.shows_chip = True
             self._deadline = time.monotonic() + _BOOT_S
         response = _RESPONSE.fullmatch(line)

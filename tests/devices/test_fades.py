@@ -5,7 +5,7 @@ import json
 import pytest
 
 from kube32.console.errors import UserError
-from kube32.operations.device_actions import _operate, usage_of
+from kube32.operations.device_actions import send_action, usage_of
 from kube32.python import program
 from tests.devices.rig import Board, Driver, remote_for
 from tests.unit.python.rig import Pod, http_server
@@ -16,7 +16,7 @@ NOTE = "note: the driver of lamp cannot fade, so it"
 @pytest.mark.parametrize("words", ["50% over 2s", "on over 2s for 1m", "toggle over 2s"])
 async def test_the_command_line_fades_a_light(words, monkeypatch, capsys):
     remote = remote_for(Driver("light"), monkeypatch)
-    report = await _operate(remote, "lamp", words.split())
+    report = await send_action(remote, "lamp", words.split())
     assert report["fade_end_at"] - report["uptime_ms"] == pytest.approx(2050, abs=50)
     assert capsys.readouterr().err == ""
     assert usage_of((await remote.description())["actions"])[-2:] == ["0% to 100% over DURATION", "toggle"]
@@ -25,14 +25,14 @@ async def test_the_command_line_fades_a_light(words, monkeypatch, capsys):
 @pytest.mark.parametrize("kind", ["switch", "c-light", "python-light"])
 async def test_any_other_output_gets_the_plain_command_and_a_note(kind, monkeypatch, capfd):
     device = Board(kind)
-    await _operate(remote_for(device, monkeypatch), "lamp", ["on", "over", "1m"])
+    await send_action(remote_for(device, monkeypatch), "lamp", ["on", "over", "1m"])
     assert device.is_on and NOTE in capfd.readouterr().err
 
 
 async def test_a_faulty_fade_to_off_still_turns_off(monkeypatch):
     remote = remote_for(device := Driver("light", initial="on"), monkeypatch)
     with pytest.raises(UserError, match=r'over "soon": .*only "off" was sent'):
-        await _operate(remote, "lamp", ["off", "over", "soon"])
+        await send_action(remote, "lamp", ["off", "over", "soon"])
     assert not device.is_on
 
 

@@ -9,7 +9,7 @@ from kube32.client.devices import RemoteDevice
 from kube32.console.errors import UserError
 from kube32.deploy.entity_checks import problems, unprotected, unserved
 from kube32.model.entities import Description
-from kube32.operations.device_actions import _act, _addressed, _operate, action_of
+from kube32.operations.device_actions import _act, _addressed, action_of, send_action
 from kube32.project import folder
 from kube32.project.manifests import PodFlags
 from tests.devices import drivers
@@ -161,11 +161,11 @@ def test_a_report_that_a_board_refuses_for_its_size_is_announced(monkeypatch):
 @pytest.mark.parametrize("command", ["a.lawn off for ever", "a.all off other=1", "a lawn=off other=1"])
 async def test_a_faulty_command_still_sends_its_off(command, monkeypatch):
     remote = remote_for(device := Board(GARDEN["python"]), monkeypatch)
-    await _operate(remote, "a.lawn", ["on", "for", "5m"])
+    await send_action(remote, "a.lawn", ["on", "for", "5m"])
     assert device.levels == "010"
     name, *words = command.split()
     with pytest.raises(UserError, match="was sent"):
-        await _operate(remote, name, words)
+        await send_action(remote, name, words)
     assert device.levels == "000"
 
 
@@ -181,7 +181,7 @@ async def test_the_speed_of_a_named_output_is_applied_and_restored(language, mon
         ("a speed_pct=30 lawn_speed_pct=60", (30, 60)),
     ):
         name, *words = command.split()
-        await _operate(remote, name, words)
+        await send_action(remote, name, words)
         assert drivers.dimmer_levels(device) == levels
     assert drivers.dimmer_levels(device.restarted(all_restore="true")) == (30, 60)
     for speed in ("fast", "fast" * 99):

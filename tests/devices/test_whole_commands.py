@@ -6,7 +6,7 @@ from functools import cache
 import pytest
 
 from kube32.console.errors import UserError
-from kube32.operations.device_actions import _operate
+from kube32.operations.device_actions import send_action
 from tests.devices import drivers
 from tests.devices.drivers import GARDEN
 from tests.devices.rig import Board, remote_for
@@ -167,8 +167,8 @@ def test_a_stop_and_the_mode_off_arrive_with_any_other_member(language, kind, on
 )
 async def test_the_command_line_sends_them_too(kind, on, words, monkeypatch):
     remote = remote_for(device := Board(f"python-{kind}-declared-pin"), monkeypatch)
-    await _operate(remote, "a", [on])
+    await send_action(remote, "a", [on])
     assert device.is_on
     with pytest.raises(UserError, match="was sent"):
-        await _operate(remote, "a", words.split())
+        await send_action(remote, "a", words.split())
     assert not device.is_on

@@ -61,7 +61,7 @@ BUILD_LAYERS = (
     {"conformance": "conformance", "installer": "", "qemu": ""},
     {"setup": "client operations sim"},
     {"device": "backup client", "link": "sim"},
-    {"packaging": "python sdk", "rigs": "api"},
+    {"packaging": "python sdk", "rigs": "api client"},
     {"guest": "", "measure": ""},
     {"compile": "sdk"},
     {"image": ""},
@@ -108,13 +108,18 @@ def parsed(path):
 
 
 @cache
+def import_statements(path):
+    return [node for node in statements(parsed(path)) if isinstance(node, ast.Import | ast.ImportFrom)]
+
+
+@cache
 def imports(path):
     """Every module that a file imports, with its line."""
     found = set()
-    for node in statements(parsed(path)):
+    for node in import_statements(path):
         if isinstance(node, ast.Import):
             found |= {(alias.name, node.lineno) for alias in node.names}
-        elif isinstance(node, ast.ImportFrom):
+        else:
             assert node.level == 0, f"{path}:{node.lineno}: write an absolute import"
             members = (f"{node.module}.{alias.name}" for alias in node.names)
             found |= {(member if member in sources() else node.module, node.lineno) for member in members}
@@ -233,6 +238,25 @@ def test_a_module_with_an_underscore_is_private_to_its_package():
         and "._" in module
         and not f"{name}.".startswith(module.rpartition("._")[0] + ".")
     ]
+    assert not faults, "\n".join(faults)
+
+
+def test_no_package_uses_a_name_with_an_underscore_of_another():
+    faults = []
+    for name, path in sources().items():
+        source = path.read_text(encoding="utf-8")
+        for node in import_statements(path):
+            if not isinstance(node, ast.ImportFrom):
+                continue
+            for alias in node.names:
+                member = f"{node.module}.{alias.name}"
+                if node.module not in sources() or member.split(".")[:2] == name.split(".")[:2]:
+                    continue
+                attribute = rf"(?<![\w.`]){alias.asname or alias.name}\._[A-Za-z]"
+                if re.match("_[A-Za-z]", alias.name) or (
+                    member in sources() and re.search(attribute, source)
+                ):
+                    faults.append(f"{path}:{node.lineno}: {member}")
     assert not faults, "\n".join(faults)
 
 

@@ -111,13 +111,11 @@ class _Checker:
         wanted, plan, findings = self._wanted, self._plan, self._findings
         findings.extend(service_name.choose(wanted))
         self._check_objects()
-        capacity._check_shared_pins(
-            replace(plan, inventory=replace(plan.inventory, devices={})), "", findings
-        )
+        capacity.check_shared_pins(replace(plan, inventory=replace(plan.inventory, devices={})), "", findings)
         self._add_faulty_devices(DEVICES)
         if wanted.rules:
             self._check_rules(wanted.rules)
-        planning._warn_of_unknown_devices(plan, is_complete=True)
+        planning.warn_of_unknown_devices(plan, is_complete=True)
         findings.extend(environment.warnings(wanted, self._valid))
         if not self._findings.error_count:  # a faulty setting may allow the call
             findings.extend(destinations.unresolved(wanted))
@@ -272,7 +270,7 @@ class _Checker:
         for entry in entries:
             if ("Device", name_of(entry.device)) not in valid:
                 continue
-            pins = {(node_of(entry.device), pin) for pin in capacity._pins(entry.device)}
+            pins = {(node_of(entry.device), pin) for pin in capacity.pins(entry.device)}
             if taken.isdisjoint(pins):
                 taken |= pins
                 wanted.entries.append(entry)

@@ -15,7 +15,7 @@ from kube32.client.board import RemoteBoard, part_screens
 from kube32.client.cluster import Cluster, run_in_cluster
 from kube32.console.errors import UserError
 from kube32.console.output import print_json
-from kube32.formats.duration import _duration_us
+from kube32.formats.duration import duration_us
 from kube32.operations.board import actions
 from kube32.operations.board.state import summary
 from kube32.operations.names import plain_name
@@ -88,7 +88,7 @@ async def pin(remote: RemoteBoard, number: int, level: str) -> None:
 
 
 def _seconds(_context: click.Context, _option: click.Parameter, value: str) -> float:
-    if not (microseconds := _duration_us(value)):
+    if not (microseconds := duration_us(value)):
         raise click.BadParameter(f"{value!r} is not a duration, such as 250us, 5ms or 2s")
     return microseconds / 1e6
 

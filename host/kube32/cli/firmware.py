@@ -87,7 +87,7 @@ def rollout(
     before the next starts, and a rollback stops the rollout. Before a node reboots, its pods migrate or are
     saved on the node.
     """
-    from kube32.operations.firmware import _pods_to_restart, image_of, plan, roll_out, standings
+    from kube32.operations.firmware import image_of, plan, pods_to_restart, roll_out, standings
 
     async def verb(cluster: Cluster) -> int:
         found = [image_of(path) for path in images]
@@ -95,7 +95,7 @@ def rollout(
         steps = plan(await standings(cluster, names, selector), found, older=older)
         if not steps:
             raise UserError("found no matching node that supports OTA updates", 1)
-        restarted = await _pods_to_restart(cluster, restart, [step.node.node for step in steps])
+        restarted = await pods_to_restart(cluster, restart, [step.node.node for step in steps])
         for step in steps:
             if step.image is None:
                 print(f"{step.node.node}: skipped (running {step.node.version}): {step.why}")

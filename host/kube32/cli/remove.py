@@ -26,7 +26,7 @@ def remove(context: click.Context, project: str, yes: bool, plan: bool, force: b
         cluster, name, _ = lookup.project_for(cluster, project)
         if plan or not yes:
             found = await removal.find(cluster, project, force=force)
-            actions = await removal._actions_for(cluster, found)
+            actions = await removal.actions_for(cluster, found)
             cluster.findings.extend(actions.findings)
             for action in actions.changes:
                 print(action.describe(is_done=False), flush=True)

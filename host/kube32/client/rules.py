@@ -24,12 +24,12 @@ async def load(client: ApiClient, pod: Obj, program: bytes) -> Obj:
     return await _send(client, pod, "POST", uid_of(pod), program)
 
 
-async def _start(client: ApiClient, pod: Obj, sequence: str) -> Obj:
+async def start(client: ApiClient, pod: Obj, sequence: str) -> Obj:
     """Starts the sequence with this name. Returns the pod's status. An ApiError with 409 has the reason."""
     return await _send(client, pod, "POST", "start", sequence.encode())
 
 
-async def _stop(client: ApiClient, pod: Obj, sequence: str) -> Obj:
+async def stop(client: ApiClient, pod: Obj, sequence: str) -> Obj:
     """Stops the sequences with this name. Returns the pod's status."""
     return await _send(client, pod, "POST", "stop", sequence.encode())
 

@@ -18,7 +18,7 @@ def _number(written: object) -> int:
     return int(str(written), 0)
 
 
-def _parts_of(device: Obj) -> list[tuple[str, Obj]]:
+def parts_of(device: Obj) -> list[tuple[str, Obj]]:
     """The kind and the place of its multiplexer, if it has one, and of its part. Nothing for a plain pin."""
     spec = spec_of(device)
     kind = str(spec.get("driver"))
@@ -40,12 +40,12 @@ def _at(parts: Obj, place: Obj) -> str:
 
 def part_name(state: Obj, device: Obj) -> str:
     """The name of the part that a Device's driver talks to, on a board with this state; "" if there is none."""
-    return next((_at(state.get("parts", {}), place) for _, place in _parts_of(device)[-1:]), "")
+    return next((_at(state.get("parts", {}), place) for _, place in parts_of(device)[-1:]), "")
 
 
 async def plug(board: RemoteBoard, devices: Iterable[Obj]) -> list[str]:
     """Returns the names of the new parts. A place that has a part keeps it, and a physical board is not changed."""
-    wanted = [part for device in devices for part in _parts_of(device)]
+    wanted = [part for device in devices for part in parts_of(device)]
     if not wanted or "parts" not in (state := await board.state()):
         return []
     parts, added = state["parts"], []

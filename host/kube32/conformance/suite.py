@@ -120,7 +120,7 @@ def missing_flag(scenario: Scenario, options: Options) -> str:
     return "--disruptive" if scenario.disruptive and not options.disruptive else ""
 
 
-def _selection(options: Options) -> tuple[list[Scenario], list[Scenario]]:
+def selection(options: Options) -> tuple[list[Scenario], list[Scenario]]:
     """The scenarios that the options name, and those of them that can run. Raises CannotRun."""
     named = matching(options)
     chosen = [one for one in named if not missing_flag(one, options)]
@@ -134,7 +134,7 @@ def _selection(options: Options) -> tuple[list[Scenario], list[Scenario]]:
 
 async def run(options: Options, results: list[Result]) -> None:
     """Adds a result to `results` for each selected scenario, run or not. Raises CannotRun, KubeconfigError."""
-    named, chosen = _selection(options)
+    named, chosen = selection(options)
     starters = options.clusters or [lambda: nullcontext(_named_cluster(options))]
     starters = starters[: 1 if options.against else len(chosen)]
     queue = _Queue(options, chosen, results, is_shared=len(starters) > 1)

@@ -30,7 +30,7 @@ MODIFIER_BITS: dict[str, int] = {name: 1 << bit for bit, name in enumerate(KEYBO
 """In a prefix byte. k32_key_event has them in its second byte."""
 
 
-def _latin1_columns() -> bytes:
+def latin1_columns() -> bytes:
     """The five columns of each glyph of LATIN1_FONT, with the top pixel in bit 0."""
     return bytes(
         sum((row >> 4 - x & 1) << y for y, row in enumerate(rows))

@@ -49,7 +49,7 @@ def validate(manifest: Obj, lines: Lines, *, warns_of_config: bool = True) -> Ve
     subject = name_of(obj) if resource.kind == "Device" else short_title(obj)
     problems: dict[str, str] = {}
     if resource.kind == "Device":
-        problems |= device_settings._driver_problems(spec_of(obj)) or _missing_settings(spec_of(obj))
+        problems |= device_settings.driver_problems(spec_of(obj)) or _missing_settings(spec_of(obj))
     _check_types(obj, schemas.Type("object", resource.schema_name), "", problems)
     faulty = sorted(problems)
     for path, message in _refusals(obj):
@@ -163,7 +163,7 @@ def _mismatch(value: object, kind: schemas.Type, path: str) -> str:
     except (scalars.WrongType, ValueError):
         expected = _EXPECTED.get(kind.name, f"a valid {kind.name}")
         if isinstance(value, str) and expected.endswith("number"):
-            advice = "; remove the quotes" if value.isdigit() else device_settings._number_advice(path, value)
+            advice = "; remove the quotes" if value.isdigit() else device_settings.number_advice(path, value)
             return f"{expected}, not {quoted(value)}{advice}"
         return expected
     return ""

@@ -30,7 +30,7 @@ async def _prepare(cluster: Cluster, change: Change, namespace: str, name: str) 
     client = cluster.client
     claim = await client.find(_KIND, name, namespace)
     if claim is None:
-        claim = await client.create(_KIND, facts._made_for(name_of(change.after), namespace, name), namespace)
+        claim = await client.create(_KIND, facts.made_for(name_of(change.after), namespace, name), namespace)
     is_ours = facts.class_of(claim) in (None, NAMES.storage_class)
     if not (change.node and is_ours) or facts.holder_of(claim) or facts.is_bound(claim):
         return

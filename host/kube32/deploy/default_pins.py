@@ -31,7 +31,7 @@ def grant(plan: Plan, wanted: Wanted) -> list[Obj]:
 def _grant(plan: Plan, manifest: Obj, needs: "Needs") -> bool:
     from kube32.project.python import wiring  # slow to import
 
-    has_own_choice = not wiring._ungranted(manifest, needs)
+    has_own_choice = not wiring.ungranted(manifest, needs)
     if has_own_choice:
         return False
     step = next((step for step in plan.steps if step.manifest is manifest), None)

@@ -11,6 +11,7 @@ from kube32.console.errors import UserError
 from kube32.deploy import dev_python as python_dev
 from kube32.deploy import workflow
 from kube32.deploy.plan import Options
+from kube32.deploy.watching import Sources
 from kube32.model.objects import Obj
 from kube32.operations.pod_logs import PodLogs
 from kube32.operations.source_lines import SourceLines
@@ -18,7 +19,6 @@ from kube32.project import folder as project_folder
 from kube32.project.build import build_stripped
 from kube32.project.manifests import PodFlags
 from kube32.project.source import Project
-from kube32.project.watching import Sources
 
 
 async def dev(

@@ -17,6 +17,7 @@ from kube32.contract import NAMES
 from kube32.deploy import inventory, placement, python_runtime, workflow
 from kube32.deploy.fit import sizing
 from kube32.deploy.plan import Options
+from kube32.deploy.watching import Sources
 from kube32.model.objects import Obj, is_deleting, is_true, name_of
 from kube32.operations import python_pods
 from kube32.operations.pod_logs import PodLogs
@@ -25,7 +26,6 @@ from kube32.project import manifests
 from kube32.project import program as project_program
 from kube32.project.python import installing
 from kube32.project.wanted import Wanted
-from kube32.project.watching import Sources
 from kube32.python.packing import archive
 
 _FAILURES = (UserError, ApiError, TransportError, TimeoutError)

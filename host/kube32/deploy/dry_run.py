@@ -38,5 +38,5 @@ def manifests_of(wanted: Wanted) -> list[Obj]:
 def check_drivers(project: DeviceProject) -> None:
     """Checks the names of drivers and pins, for a command that has no API server to ask. Raises UserError."""
     for entry in project.entries:
-        if device_settings._driver_problems(spec_of(entry.device)):
+        if device_settings.driver_problems(spec_of(entry.device)):
             raise planning._mistakes_in(entry)[0]

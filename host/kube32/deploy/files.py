@@ -205,7 +205,7 @@ async def _copy(claim: Obj, old: NodeFolder, new: NodeFolder) -> None:
     """Lists the files again, because the program has run since the plan."""
 
     def name_set_aside(name: str, url: str) -> None:
-        new.new.cluster.findings.warn(
+        new.cluster.findings.warn(
             f"the earlier {_shown(name)} of node {new.node} is set aside: kubectl get --raw {url}"
         )
 

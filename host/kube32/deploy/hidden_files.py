@@ -30,7 +30,7 @@ async def warnings(cluster: Cluster, plan: Plan) -> list[str]:
         deployed = await plain_program(cluster, program_of(main.before)) if main.before else ""
         stored = NodeFolder(cluster, holder_of(claim), f"volumes/{volume}")
         used = NodeFolder(cluster, main.node or stored.node, stored.path)  # a move copies the files
-        for name in _changed(files, archive._data_in(deployed or "")):
+        for name in _changed(files, archive.data_in(deployed or "")):
             if await _has_other_copy(stored, name, files[name]):
                 found.append(
                     f"the program will not read the deployed {name}, because it has stored its own copy; "

@@ -29,7 +29,7 @@ from kube32.model.objects import (
 from kube32.model.projects import WORKLOADS, is_of_page, owners_of
 from kube32.operations import rollout
 from kube32.operations.objects import short_title
-from kube32.operations.rules.log import _project_zone, local_line
+from kube32.operations.rules.log import local_line, project_zone
 
 
 def _state(found: Inventory, workload: Obj) -> str:
@@ -188,4 +188,4 @@ async def show(cluster: Cluster, *, as_json: bool) -> None:
         print("\nLast exceptions:")
     for project, last in raised:
         line = f"{last['time']} {last['object']}: {last['message']} (count {last['count']})"
-        print(local_line(line, _project_zone(found.objects_of(project)))[1])
+        print(local_line(line, project_zone(found.objects_of(project)))[1])

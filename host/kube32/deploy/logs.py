@@ -13,7 +13,7 @@ from kube32.model.objects import Obj, controller_of, name_of, status_of
 from kube32.model.projects import project_of
 from kube32.model.rule_sets import rules_of
 from kube32.operations.pod_logs import PodLogs
-from kube32.operations.rules.log import _project_zone, local_line
+from kube32.operations.rules.log import local_line, project_zone
 from kube32.system import shell
 
 
@@ -52,7 +52,7 @@ class _ProjectLogs(PodLogs):
         self._closed = asyncio.Event()
         super().__init__(cluster, self._closed.set)
         self._name = project
-        self._zone = _project_zone(objects)
+        self._zone = project_zone(objects)
         self._namespace = cluster.namespace
         self._sources = {(obj["kind"], name_of(obj)) for obj in objects}
         self._printed = Counter[tuple[str, bytes]]()

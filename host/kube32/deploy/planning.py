@@ -59,7 +59,7 @@ async def make(
 
 async def _make(cluster: Cluster, wanted: Wanted, options: Options) -> Plan:
     """The only planner. It completes the objects of `wanted` in place, and changes nothing in the cluster."""
-    found, rules = await _inventory(cluster, wanted), _rules_name(wanted)
+    found, rules = await _inventory(cluster, wanted), rules_name(wanted)
     plan = Plan(
         wanted.project,
         found,
@@ -112,7 +112,7 @@ async def _make(cluster: Cluster, wanted: Wanted, options: Options) -> Plan:
     await store.check(cluster, plan)
     await _check_boards(cluster, plan, wanted, options)
     deletions.warn(plan)
-    _warn_of_unknown_devices(plan)
+    warn_of_unknown_devices(plan)
     stored = [*found.others, *(step.after for step in plan.steps), *(change.after for change in plan.changes)]
     plan.findings.extend(environment.warnings(wanted, stored))
     plan.findings.extend(settings.expiry_warnings(wanted, found.devices))
@@ -142,7 +142,7 @@ async def _preview_again(cluster: Cluster, plan: Plan, edited: list[Obj]) -> Non
     await planning.refresh(cluster, plan)
 
 
-def _warn_of_unknown_devices(plan: Plan, *, is_complete: bool = False) -> None:
+def warn_of_unknown_devices(plan: Plan, *, is_complete: bool = False) -> None:
     """They are not refused, because another project may add them later."""
     own = [step.after for step in plan.steps]
     peers = peer_checks.Peers([*plan.inventory.devices.values(), *own])
@@ -212,7 +212,7 @@ async def _schedule_elsewhere(cluster: Cluster, plan: Plan, cause: str) -> bool:
     return True
 
 
-def _rules_name(wanted: Wanted) -> str:
+def rules_name(wanted: Wanted) -> str:
     return name_in(wanted.rules, wanted.rules_text) if wanted.rules else ""
 
 

@@ -112,7 +112,7 @@ def _check_flash(nodes: list[Obj], runtimes: list[str], module_bytes: int) -> No
 
 def _is_runtime(module: Obj, other_than: str) -> bool:
     digest = status_of(module).get("sha256")
-    names = {prefix + str(digest)[: runtime._DIGEST_CHARS] for prefix in RUNTIME_PREFIXES}
+    names = {prefix + str(digest)[: runtime.DIGEST_CHARS] for prefix in RUNTIME_PREFIXES}
     return bool(digest) and name_of(module) in names - {other_than}
 
 

@@ -122,16 +122,16 @@ async def _add_manifests(cluster: Cluster, removal: Removal, folder: Path) -> No
 
 async def describe(cluster: Cluster, removal: Removal) -> list[str]:
     """One line for each object."""
-    return [action.describe(is_done=True) for action in (await _actions_for(cluster, removal)).changes]
+    return [action.describe(is_done=True) for action in (await actions_for(cluster, removal)).changes]
 
 
 async def carry_out(cluster: Cluster, removal: Removal) -> None:
     """Raises UserError, ApiError."""
-    actions = await _actions_for(cluster, removal)
+    actions = await actions_for(cluster, removal)
     await actions.run(print, cluster.findings)
 
 
-async def _actions_for(cluster: Cluster, removal: Removal) -> Actions:
+async def actions_for(cluster: Cluster, removal: Removal) -> Actions:
     """What operates the outputs goes first."""
     found, actions = removal.inventory, Actions()
     cluster = replace(cluster, namespace=found.namespace)

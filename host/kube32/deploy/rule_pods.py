@@ -27,7 +27,7 @@ from kube32.operations import rollout
 from kube32.operations.objects import MANAGER
 from kube32.rules import LABEL, Compiled, pod_name
 from kube32.rules.model import RuleSet
-from kube32.rules.objects import PROGRAM_ANNOTATION, _unresolved
+from kube32.rules.objects import PROGRAM_ANNOTATION, unresolved
 from kube32.rules.program import encode, id_of
 
 _START_S, _UPDATE_S, _POLL_S = 60, 15, 0.05
@@ -45,7 +45,7 @@ def overview(compiled: Compiled, *, is_deployed: bool = True) -> str:
 async def run(cluster: Cluster, compiled: Compiled, earlier_pod: Obj, report: Callable[[str], None]) -> None:
     """Starts or updates the pod, once the numbers run. `earlier_pod` is the one from before the command, or {}."""
     name = compiled.rule_set.name
-    if problem := _unresolved(compiled.rule_set):
+    if problem := unresolved(compiled.rule_set):
         raise UserError(f"rules/{name}: {problem}", 1)
     summary, pod = [await cluster.found(kind, pod_name(name)) or {} for kind in ("ConfigMap", "Pod")]
     is_kept = rules_outcome(pod, compiled.pod) in ("configured", "unchanged")

@@ -35,7 +35,7 @@ from kube32.operations import objects, rollout
 from kube32.operations.push import push
 from kube32.operations.rules import compiling
 from kube32.rules import Compiled
-from kube32.rules.objects import _unresolved
+from kube32.rules.objects import unresolved
 
 # These are applied after the Devices and rules. All other kinds come first, because pods refer to them.
 _LAST_KINDS = (*WORKLOADS, "Service", "Ingress")
@@ -214,7 +214,7 @@ async def _run_rules(cluster: Cluster, plan: Plan, name: str, report: Report) ->
     descriptions = await compiling.describe(cluster, devices, plan.text)
     try:
         compiled = planning.compile_rules(plan, name, devices, descriptions)
-        if problem := _unresolved(compiled.rule_set):
+        if problem := unresolved(compiled.rule_set):
             raise UserError(f"rules/{name}: {problem}", 1)
     except UserError as error:
         await stale_rules.mark(cluster, plan)

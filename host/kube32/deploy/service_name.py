@@ -163,5 +163,5 @@ def _device_names(wanted: Wanted) -> set[str]:
     names = {name_of(entry.device) for entry in wanted.entries}
     with suppress(TextError):  # the compiler of the rules reports it
         if wanted.rules:
-            names.update(reader._own_devices(file_at(wanted.rules).fields))
+            names.update(reader.own_devices(file_at(wanted.rules).fields))
     return names

@@ -56,18 +56,18 @@ async def _uses_cluster_broker(cluster: Cluster, stored: Obj) -> bool:
     code = await plain_program(cluster, installing.program_of(stored))
     if code is None:  # this user may not read it, but a client for another broker would need a socket
         return not any(map(has_sockets, containers(manifests.pod_of(stored) or {})))
-    return b"using the cluster's broker" in archive._module_in(code, f"{_UMQTT}.mpy")
+    return b"using the cluster's broker" in archive.module_in(code, f"{_UMQTT}.mpy")
 
 
 async def _callbacks_wait(cluster: Cluster, stored: Obj) -> bool:
     """Without the setting, they wait only in a library that runs each callback as a handler."""
     if callbacks.has_setting(stored):
         return True
-    if is_constants_runtime(installing._image_holder(stored).get("image")):  # it has no such library
+    if is_constants_runtime(installing.image_holder(stored).get("image")):  # it has no such library
         return False
     code = await plain_program(cluster, installing.program_of(stored)) or ""
-    names = archive._names_in(code)
+    names = archive.names_in(code)
     if names and "_repl.mpy" not in names:  # the library is part of its runtime
         return True
-    modules = [archive._module_in(code, f"machine/{name}.mpy") for name in ("_timer", "_edges")]
+    modules = [archive.module_in(code, f"machine/{name}.mpy") for name in ("_timer", "_edges")]
     return any(b"machine._interrupts" in module for module in modules)

@@ -76,7 +76,7 @@ async def applied(
     cluster = home(cluster, wanted)
     subject = f"project {wanted.project}" if wanted.project else ""
     if wanted.rules and not subject:
-        subject = await lock.subject_of_rules(cluster, planning._rules_name(wanted))
+        subject = await lock.subject_of_rules(cluster, planning.rules_name(wanted))
     async with lock.held(cluster, subject):
         planned = await plan(cluster, wanted, options)
         async with restore.after_failure(cluster, planned):

@@ -47,7 +47,7 @@ def is_protected(address: str, allowed: Sequence[str], *, is_node: bool) -> bool
     return is_node or any(covers(cidr, f"{address}/32") for cidr in NAMES.egress_protected.split())
 
 
-def _is_own(address: str) -> bool:
+def is_own_address(address: str) -> bool:
     with socket.socket() as probe:
         try:
             probe.bind((address, 0))
@@ -84,7 +84,7 @@ class Dialer:
         verdict = await review(address, port)
         if not verdict["allowed"]:
             return _ERRORS["K32_ERR_PERM"], text.egress.policy().encode()
-        if is_protected(address, self._allowed, is_node=verdict["node"] or _is_own(address)):
+        if is_protected(address, self._allowed, is_node=verdict["node"] or is_own_address(address)):
             cause = text.egress.guarded(setting="--egress-allow")
             self.log_denial(pod, f"{address}:{port}", cause)
             return _ERRORS["K32_ERR_PERM"], cause.encode()

@@ -27,7 +27,7 @@ def mocked(call: ServiceCall) -> tuple[int, bytes] | None:
     return status, body[: call.capacity + 1]
 
 
-def _mocked_peer(target: str) -> Obj:
+def mocked_peer(target: str) -> Obj:
     """The verdict on a socket's destination, or nothing if it is a real host."""
     file = os.environ.get("KUBE32_MOCKS")
     return mock_log.review_peer(Path(file), target) if file else {}

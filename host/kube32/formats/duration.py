@@ -24,7 +24,7 @@ def parse_ms(text: str) -> int:
     return int(_exact_ms(text))
 
 
-def _duration_us(text: str) -> int | None:
+def duration_us(text: str) -> int | None:
     """As duration_ms, in microseconds."""
     try:
         return int(1000 * _exact_ms(text))

@@ -11,6 +11,8 @@ their times. firmware/platform/posix/node/models/pin_history.cpp writes the same
 import os
 from pathlib import Path
 
+from kube32.system import files
+
 VARIABLE = "KUBE32_PIN_HISTORY"
 
 
@@ -18,7 +20,7 @@ class PinHistory:
     """Raises OSError if the file cannot be written."""
 
     def __init__(self, file: Path, node: str, now_us: int) -> None:
-        self._file = os.open(file, os.O_WRONLY | os.O_APPEND | os.O_CREAT, 0o600)
+        self._file = files.open_fd(file, os.O_WRONLY | os.O_APPEND | os.O_CREAT)
         self._node = node
         self._duties: dict[int, int | None] = {}
         self._append(now_us, "all", None)

@@ -35,7 +35,7 @@ def is_own_driver(pod: Obj) -> bool:
     return driver not in DRIVERS or containers[0].get("image") != NAMES.image_driver + driver
 
 
-def _service_spec(name: str) -> Obj:
+def service_spec(name: str) -> Obj:
     """The spec of the Service of the Device with this name."""
     port = {"name": "http", "port": 80, "protocol": "TCP", "targetPort": "http"}
     return {"selector": {NAMES.label_device: name}, "ports": [port]}

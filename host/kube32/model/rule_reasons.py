@@ -27,7 +27,7 @@ class Note(IntEnum):
     FADING = 16
 
 
-_NOTES = {
+NOTES = {
     Note.FIRED: "it fired when that became true",
     Note.SKIPPED: "it was skipped, because 'if' was not true when that became true",
     Note.MISSED: "it was skipped, because that was already so at the start",
@@ -72,7 +72,7 @@ def explained(state: Obj, rule_names: Sequence[str], devices: Sequence[str]) -> 
         return found | {"reason": "", "firedSecondsAgo": None}
     cause, note, left_ms, age_ms, device, other = state["why"]
     by_number = dict(enumerate(devices))
-    detail = _NOTES.get(note, "").format(
+    detail = NOTES.get(note, "").format(
         left=duration_text(left_ms),
         device=by_number.get(device, "its output"),
         partner=by_number.get(other, "another output"),

@@ -188,10 +188,10 @@ async def operate(
 ) -> Obj:
     """Sends the action and returns the new report. Raises UserError if it is refused or fails."""
     device = await _running(cluster, name.partition(".")[0], _START_S)
-    return await _operate(device, name, [word, *members, *([] if duration is None else ["for", duration])])
+    return await send_action(device, name, [word, *members, *([] if duration is None else ["for", duration])])
 
 
-async def _operate(device: RemoteDevice, name: str, words: Sequence[str]) -> Obj:
+async def send_action(device: RemoteDevice, name: str, words: Sequence[str]) -> Obj:
     """A faulty command still turns off the outputs that it asks to, as it would in a driver."""
     targets, actions = await _addressed(device, name, words[0])
     if not actions:

@@ -126,7 +126,7 @@ def why_not(node: Standing, image: FirmwareImage, *, older: bool) -> str:
     return ""
 
 
-async def _pods_to_restart(
+async def pods_to_restart(
     cluster: Cluster, names: Sequence[str], nodes: Sequence[str]
 ) -> dict[str, list[str]]:
     """The NAMESPACE/NAME of the pods that --restart names, by node. Raises UserError for one on none of `nodes`."""

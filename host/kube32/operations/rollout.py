@@ -25,7 +25,7 @@ _MEMORY_S = 15
 # How long the API server may refuse the pods, because the controller retries.
 _REFUSED_S = 5
 # The same if the refusal is older than the wait. Between its attempts, the controller pauses for up to 30 s.
-_RETRIED_S = 30 + _REFUSED_S
+RETRIED_S = 30 + _REFUSED_S
 _NO_CAPACITY = "NoCapacity"
 _FAILED_CREATE = "FailedCreate"
 _TEMPLATE = "pod-template-hash"
@@ -64,14 +64,14 @@ async def wait(
         deployment = await cluster.client.get("Deployment", name, cluster.namespace)
         if _complete(deployment):
             return None
-        refusal = _refusal_of(deployment)
+        refusal = refusal_of(deployment)
         if first_refusal is None:
             first_refusal = refusal
         if refusal != first_refusal and first_refusal:  # the controller has tried again
             first_refusal, refused_since = "", time.monotonic()
         if not refusal or await _has_stopping_pods(cluster):
             refused_since = time.monotonic()
-        elif time.monotonic() - refused_since > (_RETRIED_S if first_refusal else _REFUSED_S):
+        elif time.monotonic() - refused_since > (RETRIED_S if first_refusal else _REFUSED_S):
             raise UserError(f"deployment {name} cannot create its pod: {refusal}", 1)
         troubles = await _troubles(cluster, deployment, translate or _unchanged)
         causes = [words for _, words in troubles if _NO_MEMORY.search(words)]
@@ -161,14 +161,14 @@ async def _wait(subject: str, look: Callable[[], Awaitable[list[tuple[str, str]]
         await asyncio.sleep(_POLL_S)
 
 
-def _is_observed(deployment: Obj) -> bool:
+def is_observed(deployment: Obj) -> bool:
     return bool(status_of(deployment).get("observedGeneration", 0) >= deployment["metadata"]["generation"])
 
 
-def _refusal_of(deployment: Obj) -> str:
+def refusal_of(deployment: Obj) -> str:
     """Why the API server has refused the pod that the controller last tried to create, or ""."""
     failure = condition(deployment, "ReplicaFailure") or {}
-    is_current = failure.get("reason") == _FAILED_CREATE and _is_observed(deployment)
+    is_current = failure.get("reason") == _FAILED_CREATE and is_observed(deployment)
     return str(failure.get("message", "")) if is_current else ""
 
 
@@ -176,7 +176,7 @@ def _complete(deployment: Obj) -> bool:
     status = deployment.get("status") or {}
     wanted = deployment["spec"].get("replicas", 1)
     counts = [status.get(key, 0) for key in ("replicas", "updatedReplicas", "availableReplicas")]
-    return _is_observed(deployment) and counts == [wanted] * 3
+    return is_observed(deployment) and counts == [wanted] * 3
 
 
 async def _troubles(cluster: Cluster, deployment: Obj, translate: Translate) -> list[tuple[str, str]]:

@@ -151,7 +151,7 @@ def _device(name: str, node: yaml.Node, home: Obj, errors: Errors) -> Obj:
     spec = {key: value for key, value in spec.items() if key not in faulty}
     device = {"apiVersion": kind.api_version, "kind": kind.kind, "metadata": {"name": name}, "spec": spec}
     _check_settings(device, node, errors)
-    if faulty and device_settings._driver_problems(spec):  # probably because of the dropped field
+    if faulty and device_settings.driver_problems(spec):  # probably because of the dropped field
         raise faulty.popitem()[1]
     return device
 

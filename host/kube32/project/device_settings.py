@@ -58,11 +58,11 @@ def _problems_of(spec: Obj) -> Iterator[tuple[str, str]]:
         name, _, rule = line.partition(" ")
         if key := keys.pop(name, ""):
             is_number = settings[setting_key(key)]["type"] in ("int", "number")
-            advice = _number_advice(setting_key(key), env.get(name, "")) if is_number else ""
+            advice = number_advice(setting_key(key), env.get(name, "")) if is_number else ""
             yield key, f"{key} {rule.partition(', with ')[0]}{advice}" if advice else f"{key} {rule}"
 
 
-def _number_advice(key: str, written: str) -> str:
+def number_advice(key: str, written: str) -> str:
     """The end of a message about a number that has a unit or a prefix, as in 30s or GPIO12; or ""."""
     for suffixes, (unit, unit_ms) in _TIME_UNITS.items():
         if key.endswith(suffixes) and re.search("[a-z]", written):
@@ -73,7 +73,7 @@ def _number_advice(key: str, written: str) -> str:
     return f"; write {int(found[1] or found[2])}" if found else ""
 
 
-def _driver_problems(spec: Obj) -> dict[str, str]:
+def driver_problems(spec: Obj) -> dict[str, str]:
     """What is wrong with the name of the driver or the names of its pins, by the path of that field."""
     driver = str(spec.get("driver"))
     if built_in_of(spec | {"driver": driver}):

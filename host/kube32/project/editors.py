@@ -24,7 +24,7 @@ def files(*, has_python: bool) -> dict[str, str]:
     found, associations = {}, {}
     for name, schema in schemas.schemas().items():
         path = f"typings/schemas/{name}.json"
-        found[path] = json.dumps({"$comment": generating._MARK} | schema) + "\n"
+        found[path] = json.dumps({"$comment": generating.MARK} | schema) + "\n"
         associations[f"./{path}"] = f"/{name}.yaml"
     found[_SETTINGS] = json.dumps({"yaml.schemas": associations}, indent=2) + "\n"
     if has_python:
@@ -45,7 +45,7 @@ def update(folder: Path, *, has_python: bool, force: bool) -> list[str]:
         for path, text in wanted.items():
             file = folder / path
             is_setting, present = path in (_SETTINGS, _PYRIGHT), file_at(file).text
-            is_replaceable = not is_setting and (force or generating._MARK in present)
+            is_replaceable = not is_setting and (force or generating.MARK in present)
             if is_replaceable or not file.exists():
                 file.parent.mkdir(parents=True, exist_ok=True)
                 disk.write_atomic(file, text.encode(), mode=0o644, durable=False)

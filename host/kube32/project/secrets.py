@@ -106,7 +106,7 @@ def next_revision(before: Obj, data: dict[str, str]) -> str:
     return ",".join([first, *sorted(entries.values())])
 
 
-def _revision_for(secret: Obj, keys: set[str]) -> str:
+def revision_for(secret: Obj, keys: set[str]) -> str:
     first, entries = _revisions(secret)
     changes = sorted(entries[key] for key in keys & entries.keys())
     return hashlib.sha256(",".join([first, *changes]).encode()).hexdigest()[:8] if changes else first
@@ -141,11 +141,11 @@ def attach(wanted: Wanted, secret: Obj) -> None:
     """Gives its readers the Secret as environment variables."""
     name, present = name_of(secret), secret.get("data", {}).keys()
     if wanted.page and wanted.has_private_page and PASSWORD_VARIABLE in present:
-        wanted.page.password = Password(name, _revision_for(secret, {PASSWORD_VARIABLE}))
+        wanted.page.password = Password(name, revision_for(secret, {PASSWORD_VARIABLE}))
     for obj, keys in readers(wanted, name, present | _revisions(secret)[1].keys()):
         if keys.isdisjoint(present):
             continue
-        revision = _revision_for(secret, keys)
+        revision = revision_for(secret, keys)
         if obj["kind"] == "Device":
             obj["spec"].setdefault("secret", {"name": name, "revision": revision})
         elif wanted.program and (pod := manifests.pod_of(obj)):

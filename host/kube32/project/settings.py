@@ -96,7 +96,7 @@ def _set_displays(wanted: Wanted, folder: Path) -> None:
             continue
         has_field = bool(_TIME_FIELD.search(str([*config.values()])))
         if wanted.zone and (has_field or sends_time):
-            spec["config"] = config | {_OFFSETS: zones._hex_table_of(wanted.zone)}
+            spec["config"] = config | {_OFFSETS: zones.hex_table_of(wanted.zone)}
         elif has_field and _OFFSETS not in config:
             raise places.get(name_of(device), Place(folder)).error(
                 f"{name_of(device)} shows {{time}}, which needs a time zone; "

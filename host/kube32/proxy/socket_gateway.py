@@ -3,7 +3,7 @@
 from collections.abc import Callable
 
 from kube32.contract import ABI, text
-from kube32.egress.dialer import Dialer, _is_own, is_protected
+from kube32.egress.dialer import Dialer, is_own_address, is_protected
 from kube32.egress.policy import Destination, admits
 from kube32.model.objects import Obj
 from kube32.model.sockets import HostPort
@@ -49,7 +49,7 @@ class SocketGateway:
 
     def _objection(self, verdict: Obj) -> str:
         # The control plane knows only one address of this computer.
-        is_own = _is_own(verdict["address"])
+        is_own = is_own_address(verdict["address"])
         if is_own and verdict.get("kube32Port"):
             return text.sockets.reserved()
         if is_protected(verdict["address"], self._dialer._allowed, is_node=verdict["node"] or is_own):

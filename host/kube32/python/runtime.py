@@ -20,7 +20,7 @@ SOURCES = "library.json"
 """The file beside the module that has MicroPython's own Python modules."""
 PREBUILT = paths.ROOT / "python-runtime"
 """Where kube32_build/packaging/bundling.py puts these files."""
-_DIGEST_CHARS = 12
+DIGEST_CHARS = 12
 # What the port shares with the drivers in C, by its path in firmware/modules.
 _DRIVER_HEADERS = (
     *("include/answer.h", "include/request.h", "drivers/expiry.h"),
@@ -41,7 +41,7 @@ class Runtime:
     @property
     def name(self) -> str:
         """Its Module in a cluster. Each version has its own, so that older pods keep theirs."""
-        return NAMES.constants_runtime_prefix + self.digest[:_DIGEST_CHARS]
+        return NAMES.constants_runtime_prefix + self.digest[:DIGEST_CHARS]
 
 
 def cache_dir() -> Path:
@@ -115,7 +115,7 @@ def _inputs_digest() -> str:
     digest = hashlib.sha256()
     for file in sorted(files):
         digest.update(file.name.encode() + file.read_bytes())
-    return digest.hexdigest()[:_DIGEST_CHARS]
+    return digest.hexdigest()[:DIGEST_CHARS]
 
 
 def _report(step: str) -> None:

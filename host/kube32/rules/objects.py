@@ -132,12 +132,12 @@ def compile_text(
 def render(path: Path, devices: list[Obj], numbers_on: str = "", default_node: str = "") -> list[Obj]:
     """The objects for a rules file and the manifests of its Devices. Needs no cluster. Raises RulesError."""
     compiled = compile_text(read_file(path), path, devices, None, numbers_on, default_node)
-    if problem := _unresolved(compiled.rule_set):
+    if problem := unresolved(compiled.rule_set):
         raise RulesError(problem, file=path)
     return compiled.objects
 
 
-def _unresolved(rule_set: RuleSet) -> str:
+def unresolved(rule_set: RuleSet) -> str:
     """Why rules that could be checked cannot run, or ""."""
     for name in rule_set._endpoints:
         if name.endswith(".all"):
@@ -156,7 +156,7 @@ def _home_of(rule_set: RuleSet, number: str, nodes: dict[str, str]) -> str:
         for term in rule.terms:
             sides = [side.device for side in (term.left, term.right) if side]
             compared += sides if number in sides else []
-        used = [each.device for each in (*rule.readings, *rule.actions)]
+        used = [each.device for each in rule.readings] + [each.device for each in rule.actions]
         beside += used if number in used else []
     for outputs in (compared, beside, list(nodes)):
         devices = dict.fromkeys(name.partition(".")[0] for name in outputs)

@@ -20,7 +20,7 @@ def zone_in(file: UserFile, *, stands_in: bool = False) -> ZoneInfo | None:
     if file.documents is None and "timezone" in file.yaml_text:
         return StandIn("UTC") if stands_in else None
     try:
-        return reader._zone(file.fields["timezone"]) if "timezone" in file.fields else None
+        return reader.read_zone(file.fields["timezone"]) if "timezone" in file.fields else None
     except TextError:
         return StandIn("UTC") if stands_in else None
 

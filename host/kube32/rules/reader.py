@@ -110,7 +110,7 @@ def _items(node: yaml.Node, what: str) -> list[yaml.Node]:
     return _list(node, what, _MAX_ITEMS) if isinstance(node, yaml.SequenceNode) and node.value else [node]
 
 
-def _zone(node: yaml.Node) -> zoneinfo.ZoneInfo:
+def read_zone(node: yaml.Node) -> zoneinfo.ZoneInfo:
     name = _text(node, "timezone")
     try:
         if name not in ("localtime", "posixrules"):
@@ -123,7 +123,7 @@ def _zone(node: yaml.Node) -> zoneinfo.ZoneInfo:
 
 def _zone_or_stand_in(node: yaml.Node, errors: Errors) -> zoneinfo.ZoneInfo:
     with errors.tolerated():
-        return _zone(node)
+        return read_zone(node)
     return zoneinfo.ZoneInfo("UTC")
 
 
@@ -141,7 +141,7 @@ def _flag(name: str, node: yaml.Node, errors: Errors) -> Obj:
     }
 
 
-def _own_devices(fields: Mapping[str, yaml.Node], errors: Errors = FIRST_ERROR) -> dict[str, Obj]:
+def own_devices(fields: Mapping[str, yaml.Node], errors: Errors = FIRST_ERROR) -> dict[str, Obj]:
     """The specs of the file's numbers and flags. Flags may be a list of names."""
     found: dict[str, Obj] = {}
     for key, spec_of in (("numbers", _number), ("flags", _flag)):
@@ -511,7 +511,7 @@ def read(
     zone = _zone_or_stand_in(fields["timezone"], errors) if "timezone" in fields else zone
     location = _sun.location_in(fields["location"]) if "location" in fields else None
     rule_set, devices = RuleSet(name, zone, location=location), _Catalog(devices)
-    for key, spec in _own_devices(fields, errors).items():
+    for key, spec in own_devices(fields, errors).items():
         rule_set.numbers[key] = spec
         devices[key] = known({"metadata": {"name": key}, "spec": spec})
     groups = _list(fields["interlocks"], "'interlocks'", _MAX_INTERLOCKS) if "interlocks" in fields else []

@@ -37,13 +37,13 @@ def table_of(zone: ZoneInfo) -> tuple[int, list[tuple[int, int]]]:
     return first, changes
 
 
-def _hex_table_of(zone: ZoneInfo) -> str:
+def hex_table_of(zone: ZoneInfo) -> str:
     """The same table for displays and Python: two digits for an offset, and four for a time."""
     first, changes = table_of(zone)
     return f"{first & 0xFF:02x}" + "".join(f"{gap:04x}{offset & 0xFF:02x}" for gap, offset in changes)
 
 
-def _names_of(zone: ZoneInfo) -> dict[int, str]:
+def names_of(zone: ZoneInfo) -> dict[int, str]:
     """The latest abbreviation of each offset in the table, by its minutes."""
     first, changes = table_of(zone)
     names, quarter = {}, 0

@@ -13,7 +13,7 @@ import yaml
 from kube32.client.board import RemoteBoard
 from kube32.console.errors import UserError, about_file
 from kube32.console.findings import FIRST_ERROR, Errors, Place
-from kube32.formats.duration import _duration_us
+from kube32.formats.duration import duration_us
 from kube32.formats.spelling import quoted, suggestion
 from kube32.formats.text_files import TextError
 from kube32.formats.user_files import file_at
@@ -385,7 +385,7 @@ def _sleep(node: yaml.Node, _: Path) -> tuple[str, Action]:
 
 
 def _pulse_seconds(node: yaml.Node, what: str) -> float:
-    if not 0 < (microseconds := _duration_us(fields.text(node, what)) or 0) <= 3600e6:
+    if not 0 < (microseconds := duration_us(fields.text(node, what)) or 0) <= 3600e6:
         raise error_at(node, f"{what} must be a duration from 1us to 1h, such as 250us or 5ms")
     return microseconds / 1e6
 

@@ -268,7 +268,7 @@ def _limits_of(hardware: str, *, is_worker: bool) -> boards_limits.BoardLimits |
 
 
 async def _deploy(steps: Steps, subject: Subject) -> None:
-    parts = [part for device in subject.devices.values() for part in simulated_parts._parts_of(device)]
+    parts = [part for device in subject.devices.values() for part in simulated_parts.parts_of(device)]
     if subject.has_code and parts:  # those that `deploy` plugs would not return after a power cut
         await steps.plug_devices()
     await subject.send(steps.cluster)

@@ -68,7 +68,7 @@ def read(folder: Path, plan: Plan | None = None) -> list[Wanted]:
         other = project_folder.read(neighbor.folder, "", manifests.PodFlags(node=board), secrets=secrets)
         if any(other.project == each.project for each in projects):
             raise neighbor.place.error(f"the test already has a project named {other.project}")
-        if other.rules and planning._rules_name(other) in map(planning._rules_name, projects):
+        if other.rules and planning.rules_name(other) in map(planning.rules_name, projects):
             raise UserError(
                 "another project's rules have the same name; set 'name' in the file", file=other.rules
             )

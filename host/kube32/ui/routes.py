@@ -67,7 +67,7 @@ def routes(client: ApiClient, feed: Feed, actions: Actions) -> list[web.RouteDef
         if not isinstance(name := (await _body(request)).get("name"), str):
             raise web.HTTPBadRequest(text='"name" must be the name of a sequence')
         pod = await client.get("Pod", request.match_info["name"], request.match_info["namespace"])
-        operate = rules._start if request.match_info["verb"] == "start" else rules._stop
+        operate = rules.start if request.match_info["verb"] == "start" else rules.stop
         await operate(client, pod, name)
 
     def on_node(act: Callable[[str], Awaitable[None]]) -> Handler:

@@ -57,7 +57,7 @@ def test_modules_after_one_that_fills_a_size_field_are_found(tmp_path, size):
     wanted = read(write(tmp_path / "app", {"main.py": "print('found')"}))
     modules = wanted.program.script.program.modules | {"large.py": random.Random(1).randbytes(size)}
     packed = archive.program(dict(sorted(modules.items())))
-    assert archive._names_in(packed) == ["large.mpy", "main.mpy"]
+    assert archive.names_in(packed) == ["large.mpy", "main.mpy"]
     assert App(wanted, tmp_path / "node", code=packed).log[-1] == "found"
 
 

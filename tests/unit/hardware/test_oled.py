@@ -18,7 +18,7 @@ from kube32.hardware.parts import Parts
 from kube32.model.hardware.parts import from_option
 from kube32.model.hardware.screen import Screen
 from kube32.project.device_settings import problem_of
-from kube32.rules.zones import _hex_table_of
+from kube32.rules.zones import hex_table_of
 from kube32.ui.hardware import frames
 
 CHIPS = ["ssd1306", "sh1106"]
@@ -308,7 +308,7 @@ class Clock(Display):
 def test_a_display_agrees_with_zoneinfo(name):
     zone, dice, formats = ZoneInfo(name), random.Random(1), ["%H:%M", "%a %Y-%m-%d", "%I:%M:%S %p"]
     lines = {"line1": "{time}", "line2": f"{{time:{formats[1]}}}", "line3": f"{{time:{formats[2]}}}"}
-    clock = Clock(utc_offsets=_hex_table_of(zone), **lines)
+    clock = Clock(utc_offsets=hex_table_of(zone), **lines)
     assert clock.pixels == picture("--", "--", "--")
     spring, leap_day = 1805014800, 1835438400
     for now in [spring - 1, spring, leap_day, *dice.sample(range(1704067200, 2840000000), 8)]:

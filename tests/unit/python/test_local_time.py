@@ -11,7 +11,7 @@ from kube32.console.errors import UserError
 from kube32.operations.rules.log import _zone
 from kube32.project.program import use_default_objects
 from kube32.rules.zone_database import newest_zone
-from kube32.rules.zones import _hex_table_of
+from kube32.rules.zones import hex_table_of
 
 DENVER = newest_zone("America/Denver")
 MAIN = "import kube32, time\nprint(time.strftime('%H:%M'), time.localtime()[3], time.gmtime()[3])"
@@ -52,7 +52,7 @@ def test_a_display_gets_the_zone_that_it_needs(tmp_path):
         project(tmp_path, "import kube32", DISPLAY)
     assert project(tmp_path, "import kube32", files=RULES).devices[0]["spec"]["config"][
         "utc-offsets"
-    ] == _hex_table_of(DENVER)
+    ] == hex_table_of(DENVER)
     assert "utc-offsets" not in str(
         project(tmp_path, "import kube32", DISPLAY.replace("{time}", "{{time}}")).devices
     )

@@ -136,7 +136,7 @@ def test_the_default_memory_covers_the_library(read, main, most_kib):
     program, is_device = read(main), SENSOR in main
     kib = int(installing.default_memory(program, is_device=is_device).removesuffix("Ki"))
     if is_device:
-        program = devices._form_for({"spec": {}}, program)
+        program = devices.form_for({"spec": {}}, program)
     pod = started(program, memory=kib << 10, env=DEVICE)
     statuses = {pod.request(f"GET {path}", bytes(512))[0] for path in ("/", "/describe", "/metrics")}
     assert (kib <= most_kib, statuses) == (True, {200 if is_device else 404}), (kib, pod.log)

@@ -5,8 +5,8 @@ import socket
 
 from kube32.api.cluster import Cluster
 from kube32.contract import ABI, resource_of, text
-from kube32.egress.dialer import _is_own, is_protected
-from kube32.egress.mocks import _mocked_peer
+from kube32.egress.dialer import is_own_address, is_protected
+from kube32.egress.mocks import mocked_peer
 from kube32.egress.policy import Destination, allows
 from kube32.egress.reserved import Reserved
 from kube32.model.destinations import Target, is_granted
@@ -17,7 +17,7 @@ async def review(cluster: Cluster, pod: Obj, target: Target) -> Obj:
     """The grant is checked first, because a DNS query already carries data out."""
     if not is_granted(pod, target):
         return _denial(text.sockets.not_granted())
-    if verdict := _mocked_peer(str(target)):
+    if verdict := mocked_peer(str(target)):
         return verdict
     address = await _resolve(target.host)
     if address is None:
@@ -28,7 +28,7 @@ async def review(cluster: Cluster, pod: Obj, target: Target) -> Obj:
 
 def _review_address(cluster: Cluster, pod: Obj, to: Destination) -> Obj:
     reserved = Reserved(_list(cluster, "Node"), _list(cluster, "Pod"), cluster._api_ports)
-    is_control_plane = to.address in cluster._api_hosts or _is_own(to.address)
+    is_control_plane = to.address in cluster._api_hosts or is_own_address(to.address)
     if reserved.has(to, is_control_plane=is_control_plane):
         return _denial(text.sockets.reserved())
     if not allows(_list(cluster, "NetworkPolicy", namespace_of(pod)), pod, to):

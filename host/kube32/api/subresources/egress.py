@@ -18,7 +18,7 @@ from kube32.api.subresources import _socket_review
 from kube32.contract import ABI, NAMES, resource_of, text
 from kube32.egress.policy import Destination, allows, is_isolated, port_number
 from kube32.model import destinations
-from kube32.model.devices import _service_spec
+from kube32.model.devices import service_spec
 from kube32.model.grants import grants_of
 from kube32.model.label_selectors import selects
 from kube32.model.objects import Obj, labels_of, name_of, namespace_of, spec_of, status_of
@@ -51,7 +51,7 @@ class _Caller:
     def review_service(self, service: str, port: int) -> Obj:
         namespace, _, name = service.partition("/")
         if name.startswith(NAMES.device_route_prefix):
-            spec = _service_spec(name.removeprefix(NAMES.device_route_prefix))
+            spec = service_spec(name.removeprefix(NAMES.device_route_prefix))
         else:
             spec = spec_of(_get(self.cluster, "Service", namespace, name))
         target = next(

@@ -29,7 +29,7 @@ def claims_of(pod: Obj) -> Iterator[ClaimUse]:
             yield ClaimUse(f"{name_of(pod)}-{volume.get('name', '')}", template)
 
 
-def _made_for(user: str, namespace: str, name: str) -> Obj:
+def made_for(user: str, namespace: str, name: str) -> Obj:
     """The claim for a pod or workload that names one without a manifest."""
     meta = {"name": name, "namespace": namespace, "annotations": {NAMES.ann_made_for: user}}
     spec = {"accessModes": ["ReadWriteMany"], "resources": {"requests": {"storage": _MADE_SIZE}}}

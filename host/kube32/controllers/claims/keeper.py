@@ -10,7 +10,7 @@ from kube32.client.informer import Informer
 from kube32.client.queue import WorkQueue
 from kube32.contract import NAMES, resource_of
 from kube32.controllers.claims.binding import ClaimBinding
-from kube32.controllers.claims.facts import _made_for, claims_of, class_of, holder_of, is_bound, uses
+from kube32.controllers.claims.facts import claims_of, class_of, holder_of, is_bound, made_for, uses
 from kube32.model.objects import (
     Key,
     Obj,
@@ -194,7 +194,7 @@ class ClaimKeeper:
         )
         if user is None or is_deleting(user) or self._claims.get(namespace, name) is not None:
             return
-        await self._create(_made_for(name_of(user), namespace, name))
+        await self._create(made_for(name_of(user), namespace, name))
 
     async def _create(self, claim: Obj) -> None:
         try:

@@ -3,7 +3,7 @@
 import orjson
 
 from kube32.contract import NAMES, text
-from kube32.model.devices import _service_spec, driver_of, i2c_of, pin_resources, variable_name
+from kube32.model.devices import driver_of, i2c_of, pin_resources, service_spec, variable_name
 from kube32.model.objects import (
     Obj,
     condition,
@@ -35,7 +35,7 @@ def _metadata(device: Obj, name: str) -> Obj:
 
 def service_of(device: Obj) -> Obj:
     """The Service that the Device should have."""
-    return {"metadata": _metadata(device, name_of(device)), "spec": _service_spec(name_of(device))}
+    return {"metadata": _metadata(device, name_of(device)), "spec": service_spec(name_of(device))}
 
 
 def pod_of(device: Obj, last_node: Obj) -> Obj:

@@ -4,7 +4,7 @@ from collections.abc import Iterable, Iterator, Mapping
 
 from kube32.contract import NAMES
 from kube32.model.checkpoints import is_held_up
-from kube32.model.devices import _service_spec
+from kube32.model.devices import service_spec
 from kube32.model.objects import (
     Key,
     Obj,
@@ -37,7 +37,7 @@ def device_routes(
 
 
 def _selects_only_driver(name: str, service: Obj, row: Obj) -> bool:
-    spec, wanted = spec_of(service), _service_spec(name)
+    spec, wanted = spec_of(service), service_spec(name)
     port, wanted_port = spec["ports"][0], wanted["ports"][0]
     has_port = all(port.get(field) == wanted_port[field] for field in ("protocol", "targetPort"))
     pods = {endpoint["pod"] for endpoint in row["ports"][0]["endpoints"]}
@@ -45,7 +45,7 @@ def _selects_only_driver(name: str, service: Obj, row: Obj) -> bool:
 
 
 def _port(name: str, driver: Obj) -> Obj:
-    wanted = _service_spec(name)["ports"][0]
+    wanted = service_spec(name)["ports"][0]
     port: Obj = {"name": wanted["name"], "port": wanted["port"], "endpoints": []}
     if driver and is_true(driver, "Ready") and not (is_deleting(driver) or is_finished(driver)):
         port["endpoints"].append({"pod": f"{name}-driver", "node": node_of(driver)})

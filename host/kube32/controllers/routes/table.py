@@ -9,7 +9,7 @@ import orjson
 from kube32.contract import NAMES, limits_for
 from kube32.controllers.routes._devices import device_routes
 from kube32.egress.policy import is_isolated, restricts_egress, restricts_ingress
-from kube32.model.devices import _service_spec
+from kube32.model.devices import service_spec
 from kube32.model.objects import (
     Key,
     Obj,
@@ -149,7 +149,7 @@ def _route_through_api(
     No node has a pod named NAME:PORT, so each sends these requests to the API server, which applies the rules.
     """
     namespace, name = row["namespace"], row["name"]
-    service = services.get((namespace, name)) or {"spec": _service_spec(name)}
+    service = services.get((namespace, name)) or {"spec": service_spec(name)}
     targets = {port["port"]: port.get("targetPort", port["port"]) for port in _tcp(service)}
     for port in row["ports"]:
         for endpoint in port["endpoints"]:

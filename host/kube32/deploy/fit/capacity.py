@@ -64,7 +64,7 @@ class _Refusal:
 
 async def check(cluster: Cluster, plan: Plan) -> None:
     """Also decides which old pods must stop before the new ones start. Raises UserError."""
-    _check_shared_pins(plan, cluster.namespace_option)
+    check_shared_pins(plan, cluster.namespace_option)
     found = plan.inventory
     if found.nodes is None:
         plan.deletes_first = True
@@ -213,11 +213,11 @@ def _fits_elsewhere(plan: Plan, change: Change) -> bool:
     return any(choose(pod, nodes, load).node for pod in pods)
 
 
-def _pins(device: Obj) -> list[int]:
+def pins(device: Obj) -> list[int]:
     return list(spec_of(device).get("pins", {}).values())
 
 
-def _check_shared_pins(plan: Plan, namespace_option: str, errors: Errors = FIRST_ERROR) -> None:
+def check_shared_pins(plan: Plan, namespace_option: str, errors: Errors = FIRST_ERROR) -> None:
     """Refuses a pin that another Device of the namespace has, by the Device's name."""
     found, listed = plan.inventory, {step.name for step in plan.steps}
     leaving = listed | {name_of(device) for device in plan.deleted}
@@ -225,10 +225,10 @@ def _check_shared_pins(plan: Plan, namespace_option: str, errors: Errors = FIRST
         (node_of(found.driver(name)), pin): name
         for name, device in found.devices.items()
         if name not in leaving
-        for pin in _pins(device)
+        for pin in pins(device)
     }
     for step in plan.steps:
-        for pin in _pins(step.after) if step.node else ():
+        for pin in pins(step.after) if step.node else ():
             if (holder := holders.setdefault((step.node, pin), step.name)) == step.name:
                 continue
             if holder in listed:
@@ -349,7 +349,7 @@ def _place(start: _Start, nodes: dict[str, Obj], load: Load) -> tuple[str, _Refu
         return "", _Refusal(placement.reason, resources.REQUESTS if lacks_memory else None)
     node, request = nodes[start.node], request_of(start.pod)
     if request and (cause := allocation.refusal(node, load.hardware(start.node, start.pod), request)):
-        lacks_channel = cause == text.hardware.too_few(kind=allocation._RMT_CHANNEL)
+        lacks_channel = cause == text.hardware.too_few(kind=allocation.RMT_CHANNEL)
         return start.node, _Refusal(cause, resources.RMT_CHANNELS if lacks_channel else None)
     if node_of(start.pod):  # the scheduler has no say
         named = [name for name in requests(start.pod) if "/" in name and not is_pin_resource(name)]

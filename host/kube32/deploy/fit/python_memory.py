@@ -97,7 +97,7 @@ def _candidates(nodes: dict[str, Obj], starts: list[sites.Start]) -> list[str]:
 
 def _stored_limit(plan: Plan, pod: PythonPod) -> int | None:
     _, before = _place_of(plan, pod)
-    return installing._limit_of(before | {"kind": pod.obj["kind"]}) or None
+    return installing.limit_of(before | {"kind": pod.obj["kind"]}) or None
 
 
 def _place_of(plan: Plan, pod: PythonPod) -> tuple[str, Obj]:

@@ -46,7 +46,7 @@ class PythonPod:
     @property
     def limit(self) -> int:
         """Its memory limit in bytes."""
-        return installing._limit_of(self.obj)
+        return installing.limit_of(self.obj)
 
     @property
     def title(self) -> str:
@@ -77,9 +77,9 @@ class PythonPod:
 
     def resize(self, size: int) -> None:
         """Sets the limit, and gives a driver the library that fits it."""
-        installing._memory_holder(self.obj)["memory"] = memory.quantity(size)
+        installing.memory_holder(self.obj)["memory"] = memory.quantity(size)
         if self.is_device:
-            self.obj["spec"]["python"] = devices._form_for(self.obj, self.program).packed()
+            self.obj["spec"]["python"] = devices.form_for(self.obj, self.program).packed()
 
 
 def pods_of(wanted: Wanted) -> list[PythonPod]:
@@ -131,7 +131,7 @@ def code_for_reload(wanted: Wanted, name: str, code: str, running: Obj) -> str |
     if pod is None or not pod.is_device:
         return code
     limit = memory_limit(spec_of(running)["containers"][0]) or 0
-    minimum = installing._minimum_for(pod.program, is_device=True)
+    minimum = installing.minimum_for(pod.program, is_device=True)
     if pod.is_default and limit < minimum.recommended:
         return None
-    return devices._form_for({"spec": {"memory": limit}}, pod.program).packed()
+    return devices.form_for({"spec": {"memory": limit}}, pod.program).packed()

@@ -57,7 +57,7 @@ class _Renewal:
 
 
 def _revision_of(secret: Obj) -> str:
-    return secrets._revision_for(secret, {PASSWORD_VARIABLE})
+    return secrets.revision_for(secret, {PASSWORD_VARIABLE})
 
 
 def _has_old_password(deployment: Obj, secret: Obj) -> bool:

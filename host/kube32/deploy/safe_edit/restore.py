@@ -75,7 +75,7 @@ async def _restore(cluster: Cluster, plan: Plan, change: Change, original: Obj) 
 
 async def _lacks_pod(cluster: Cluster, deployment: Obj) -> bool:
     """Whether it is still stopped, or its pod was refused. A pod that waits or crashes has been created."""
-    if not (stop_of(deployment) or rollout._refusal_of(deployment)):
+    if not (stop_of(deployment) or rollout.refusal_of(deployment)):
         return False
     pods = (await cluster.client.list("Pod", namespace_of(deployment))).items
     own = [pod for pod in pods if (controller_of(pod) or {}).get("uid") == uid_of(deployment)]
@@ -118,7 +118,7 @@ async def _wait(cluster: Cluster, original: Obj) -> None:
     try:
         await rollout.wait(cluster, name_of(original))
     except UserError:
-        refusal = rollout._refusal_of(await objects.stored(cluster, original))
+        refusal = rollout.refusal_of(await objects.stored(cluster, original))
         if not (refusal and await _keep_revisions(cluster, original, set())):
             raise
         cluster.findings.warn(
@@ -129,12 +129,12 @@ async def _wait(cluster: Cluster, original: Obj) -> None:
 
 async def _keep_revisions(cluster: Cluster, original: Obj, hashes: set[str]) -> bool:
     """Deletes the other revisions that want no pod. Returns whether there were any."""
-    deadline = time.monotonic() + rollout._RETRIED_S  # the controller sees the revert with its next attempt
+    deadline = time.monotonic() + rollout.RETRIED_S  # the controller sees the revert with its next attempt
     while time.monotonic() < deadline:
         current = await objects.stored(cluster, original)
         status = status_of(current)
         rows = status.get("history", [])
-        if any(row.get("replicas") for row in rows) and rollout._is_observed(current):
+        if any(row.get("replicas") for row in rows) and rollout.is_observed(current):
             kept = [row for row in rows if row["hash"] in hashes or row.get("replicas")]
             try:
                 if kept != rows:

@@ -12,7 +12,7 @@ from kube32.kubelet.calls.calls import NotDelivered
 from kube32.kubelet.calls.queues import Waiting
 from kube32.net.headers import FOR_PODS
 from kube32.wasm import HttpCall
-from kube32.wasm.abi.pod import _answer
+from kube32.wasm.abi.pod import answer
 
 _PATIENCE_S = ABI.limits["net_request_ms"] / 1000
 # A response that is complete within this time goes out in one piece, with its length.
@@ -161,7 +161,7 @@ class RequestPort:
 
     def add(self, waiting: Waiting) -> None:
         if len(waiting.call.body) > self._body_bytes:
-            _answer(waiting.call, "too_large", self._body_bytes)
+            answer(waiting.call, "too_large", self._body_bytes)
             waiting.settle(waiting.call)
             return
         self._waiting.append(Request(waiting, self._wake, self._limits, self._forget))

@@ -17,7 +17,7 @@ from kube32.model.hardware.requests import ANNOTATION_PREFIX, DEVICES, FAMILIES,
 from kube32.model.needs import amounts
 from kube32.model.objects import Obj, annotation, status_of
 
-_RMT_CHANNEL = "RMT channel"
+RMT_CHANNEL = "RMT channel"
 # Resource prefix: counted resource, name in messages, fields of the two pins.
 _BUSES = {"i2c-bus": ("i2c", "I2C bus", ("sda", "scl")), "uart": ("uart", "UART", ("tx", "rx"))}
 
@@ -185,7 +185,7 @@ class _Allocator:
             self._take_infrared(infrared)
         made.has_strips = "strip" in request.families
         if _rmt_channels([made, *self._held]) > HARDWARE_LIMITS.infrared_outputs:
-            raise Refused(text.hardware.too_few(kind=_RMT_CHANNEL))
+            raise Refused(text.hardware.too_few(kind=RMT_CHANNEL))
         made.outputs, made.channels = set(request.named["gpio"]), set(request.named["adc1-channel"])
         made.inputs = request.named["gpio-input"] - made.outputs
         for pin in sorted(made.outputs | made.inputs):

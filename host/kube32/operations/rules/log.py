@@ -67,7 +67,7 @@ def _zone(obj: Obj) -> tzinfo | None:
         return None
 
 
-def _project_zone(objects: list[Obj]) -> tzinfo | None:
+def project_zone(objects: list[Obj]) -> tzinfo | None:
     return next(filter(None, map(_zone, objects)), None)
 
 

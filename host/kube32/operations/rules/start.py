@@ -24,7 +24,7 @@ async def start(cluster: Cluster, sequence: str, rule_set: str | None) -> None:
     if pod is None or any(rule["fired"] is None for rule in before["rules"]):
         raise UserError(f"{failure}: {before['message']}", 1)
     try:
-        after = await remote._start(cluster.client, pod, sequence)
+        after = await remote.start(cluster.client, pod, sequence)
     except ApiError as error:
         if error.code == HTTPStatus.UNAUTHORIZED:
             raise

@@ -62,7 +62,7 @@ async def _ask_pod(cluster: Cluster, pod: Obj | None, sequence: str, before: Obj
     if pod is None:
         return {}, before["message"]
     try:
-        return await remote._stop(cluster.client, pod, sequence), ""
+        return await remote.stop(cluster.client, pod, sequence), ""
     except (ApiError, OSError) as error:
         if isinstance(error, ApiError) and error.code == HTTPStatus.UNAUTHORIZED:
             raise

@@ -164,7 +164,7 @@ def _rules_in(summary: Obj) -> Obj:
         "rules": json.loads(data[SUMMARY_KEY]),
         "endpoints": (data.get("endpoints") or data["devices"]).split(","),
         "usesClock": "timezone" in data,
-        "notes": {str(note.value): text for note, text in rule_reasons._NOTES.items()},
+        "notes": {str(note.value): text for note, text in rule_reasons.NOTES.items()},
     }
 
 

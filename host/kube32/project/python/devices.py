@@ -45,12 +45,12 @@ def resolve(device: Obj, folder: Path, errors: Errors) -> tuple[Program, list[Fi
     findings = wiring.warnings(device, program.needs) + topics.warnings(device, program.needs, own_lists)
     findings = certainty.graded(findings, program.certain_places, errors)
     findings += drivers.settle_memory(
-        device, name_of(device), installing._minimum_for(program, is_device=True)
+        device, name_of(device), installing.minimum_for(program, is_device=True)
     )
     return program, [*findings, *program.warnings]
 
 
-def _form_for(device: Obj, program: Program) -> Program:
+def form_for(device: Obj, program: Program) -> Program:
     """The whole library is preferred, because the REPL may call any of it."""
     memory = device["spec"].get("memory") or installing.default_memory(program, is_device=True)
     try:
@@ -83,7 +83,7 @@ def run_program(device: Obj, program: Program) -> None:
         if not isinstance(spec.get(field, kind()), kind):
             raise UserError(f"{name_of(device)}: {field} must be a {'list' if kind is list else 'mapping'}")
     spec["image"] = installing.image()
-    spec["python"] = _form_for(device, program).packed()
+    spec["python"] = form_for(device, program).packed()
     wiring.wire_device(device, needs, program.file)
     named = {name.partition(".")[0] for name in needs.devices}
     named |= {topic.removeprefix(NAMES.device_topic_prefix) for topic in needs.topics}

@@ -26,7 +26,7 @@ PROGRAM_CHARS = 512 << 10
 MINIMUM = MinimumMemory(21 << 10, 64 << 10, "the Python runtime and a small heap", is_exact=False)
 RUNTIME_PREFIXES = (NAMES.constants_runtime_prefix, "python-")  # stored workloads may have the second
 _RUNTIME_IMAGE = re.compile(
-    f"{NAMES.image_prefix}({'|'.join(RUNTIME_PREFIXES)})[0-9a-f]{{{runtime._DIGEST_CHARS}}}"
+    f"{NAMES.image_prefix}({'|'.join(RUNTIME_PREFIXES)})[0-9a-f]{{{runtime.DIGEST_CHARS}}}"
 )
 
 
@@ -50,7 +50,7 @@ def default_memory(found: Program, *, is_device: bool) -> str:
     return f"{limits.default(found, is_device=is_device) >> 10}Ki"
 
 
-def _minimum_for(found: Program, *, is_device: bool) -> MinimumMemory:
+def minimum_for(found: Program, *, is_device: bool) -> MinimumMemory:
     """As MINIMUM, and recommends the smallest limit that holds this program."""
     return replace(MINIMUM, recommended=limits.for_code(found, is_device=is_device))
 
@@ -60,7 +60,7 @@ def image() -> str:
     return NAMES.image_prefix + runtime.runtime().name
 
 
-def _image_holder(obj: Obj) -> Obj:
+def image_holder(obj: Obj) -> Obj:
     """A Device's spec, or the container that runs the runtime. It is {} if a workload has none."""
     if obj["kind"] == "Device":
         return spec_of(obj)
@@ -68,15 +68,15 @@ def _image_holder(obj: Obj) -> Obj:
     return next((each for each in containers if _RUNTIME_IMAGE.match(str(each.get("image")))), {})
 
 
-def _memory_holder(obj: Obj) -> Obj:
+def memory_holder(obj: Obj) -> Obj:
     """The mapping whose `memory` is the limit of a Device or workload."""
-    holder = _image_holder(obj)
+    holder = image_holder(obj)
     return holder if obj["kind"] == "Device" else holder.get("resources", {}).get("limits", {})
 
 
-def _limit_of(obj: Obj) -> int:
+def limit_of(obj: Obj) -> int:
     """0 if it has no memory limit, or an invalid one, which the API server reports."""
-    return whole_quantity(str(_memory_holder(obj).get("memory", 0))) or 0
+    return whole_quantity(str(memory_holder(obj).get("memory", 0))) or 0
 
 
 def program_of(obj: Obj) -> str:

@@ -111,7 +111,7 @@ def _read(
             f"{program.file} is a Device's driver: rename it, and name the file as a driver in devices.yaml"
         )
     file = runtime.runtime().file
-    minimum = installing._minimum_for(program, is_device=main.get("kind") == "Device")
+    minimum = installing.minimum_for(program, is_device=main.get("kind") == "Device")
     own_lists = topics.lists_in(main) if main else frozenset()
     script = Script(program, minimum=minimum, own_lists=own_lists, device_names=device_names)
     plan = project_program.Program("", file, *read_module(file), flags, objects, main, False, script)

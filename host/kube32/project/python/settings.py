@@ -41,16 +41,16 @@ def read(folder: Path, errors: Errors = FIRST_ERROR) -> Settings:
         errors.report(problem)
     if setting := files.settings.get("defaults"):
         check_defaults("defaults", str(setting.node.value), errors.at(setting.place))
-    zone = parsed(files, "timezone", reader._zone, errors) or zone_in(files[RULES])
+    zone = parsed(files, "timezone", reader.read_zone, errors) or zone_in(files[RULES])
     data = parsed(files, "files", partial(_files, folder), errors)
     is_unread = files.has_unread_settings or ("files" in files.settings and data is None)
     return Settings(
-        zones._hex_table_of(zone) if zone else "",
+        zones.hex_table_of(zone) if zone else "",
         files.value("storage", None),
         data or {},
         files.value("callbacks"),
         is_unread,
-        zones._names_of(zone) if zone else {},
+        zones.names_of(zone) if zone else {},
         socket_settings.read(folder, errors).wants_sockets,
         files.value("broker"),
     )

@@ -64,7 +64,7 @@ def keep_versions_apart(obj: Obj, program: Program, stored: Obj) -> None:
     if not (pod and stored and optional.FILESYSTEM in program.library):
         return
     _, root = _paths_of(pod, name_of(obj))
-    if root and installing._image_holder(stored | {"kind": obj["kind"]}).get("image") != installing.image():
+    if root and installing.image_holder(stored | {"kind": obj["kind"]}).get("image") != installing.image():
         manifests.avoid_rolling_update(obj, is_node_small=True)
 
 

@@ -184,13 +184,13 @@ def _merge_bus(device: Obj, bus: str, settings: dict[str, int], file: Path) -> N
 
 def warnings(main: Obj, needs: Needs) -> list[Finding]:
     """Names the calls that will not get their hardware."""
-    found = _ungranted(main, needs)
+    found = ungranted(main, needs)
     if needs.transmitter_place and (problem := _transmitter_problem(main, needs)):
         found.insert(0, failure(needs.transmitter_place, problem))
     return found
 
 
-def _ungranted(main: Obj, needs: Needs) -> list[Finding]:
+def ungranted(main: Obj, needs: Needs) -> list[Finding]:
     """Names each call whose hardware is not known, unless the user has granted some of that kind."""
     pod, spec = manifests.pod_of(main), spec_of(main)
     if pod:

@@ -108,16 +108,16 @@ def _entries_in(annotation: str) -> dict[str, bytes]:
     return entries if "main.mpy" in entries else {}
 
 
-def _names_in(annotation: str) -> list[str]:
+def names_in(annotation: str) -> list[str]:
     return list(_entries_in(annotation))
 
 
-def _data_in(annotation: str) -> bytes:
+def data_in(annotation: str) -> bytes:
     """A plain program's data files, one after another."""
     return _entries_in(annotation).get(_DATA, b"")[1 + len(_DATA) + 4 :]
 
 
-def _module_in(annotation: str, name: str) -> bytes:
+def module_in(annotation: str, name: str) -> bytes:
     """The code of one of a plain program's library modules. It is empty if that is missing or damaged."""
     packed = _entries_in(annotation).get(name, b"")[1 + len(name) + 4 :]
     try:

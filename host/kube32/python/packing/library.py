@@ -8,7 +8,7 @@ from functools import cache, lru_cache
 import orjson
 
 from kube32.contract import ABI
-from kube32.contract.hardware import _latin1_columns
+from kube32.contract.hardware import latin1_columns
 from kube32.python import runtime
 from kube32.python.packing import private_modules
 from kube32.python.source.references import References, references_of
@@ -39,7 +39,7 @@ def sources() -> dict[str, str]:
     found: dict[str, str] = orjson.loads(runtime.runtime().file.with_name(runtime.SOURCES).read_bytes())
     for file in folder.rglob("*.py"):
         found[file.relative_to(folder).as_posix()] = file.read_text(encoding="utf-8")
-    found[_GLYPHS] = with_values(found[_GLYPHS], {"_FONT": _latin1_columns()})
+    found[_GLYPHS] = with_values(found[_GLYPHS], {"_FONT": latin1_columns()})
     return found
 
 

@@ -14,7 +14,7 @@ from kube32.python.stubs import interface
 
 _LIBRARY = paths.FIRMWARE / "modules" / "python" / "lib"
 _BUILT_IN = Path(__file__).parent / "templates"
-_MARK = "Written by kube32-cli stubs, which replaces this file."
+MARK = "Written by kube32-cli stubs, which replaces this file."
 _WITH_PREFIX_U = (
     "array asyncio binascii collections errno hashlib heapq io json os random re requests select "
     "socket ssl struct sys time"
@@ -27,7 +27,7 @@ def stubs() -> dict[str, str]:
     found = dict(_library_stubs())
     found |= {file.stem: file.read_text(encoding="utf-8") for file in _BUILT_IN.glob("*.j2")}
     found |= {f"u{name}.pyi": f"from {name} import *\n" for name in _WITH_PREFIX_U.split()}
-    return {f"typings/{path}": f"# {_MARK}\n{text}" for path, text in sorted(found.items())}
+    return {f"typings/{path}": f"# {MARK}\n{text}" for path, text in sorted(found.items())}
 
 
 def _library_stubs() -> Iterator[tuple[str, str]]:

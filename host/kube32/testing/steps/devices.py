@@ -9,7 +9,7 @@ from kube32.console.errors import UserError
 from kube32.contract.devices import NO_READING
 from kube32.model.devices import problem_of, readings_of
 from kube32.model.objects import Obj, spec_of, status_of
-from kube32.operations.device_actions import _operate
+from kube32.operations.device_actions import send_action
 from kube32.operations.devices import readings_text
 from kube32.testing.device_steps import Expect, Operate
 from kube32.testing.not_yet import NotYet
@@ -71,7 +71,7 @@ class Devices:
     async def operate(self, step: Operate) -> None:
         device = self._device(step.device.partition(".")[0])
         try:
-            await _operate(device, step.device, [step.word, *step.members])
+            await send_action(device, step.device, [step.word, *step.members])
         except UserError as error:
             raise UserError(str(error), 1) from None
 

@@ -122,7 +122,7 @@ class PodAbi:
         """Writes the request into the pod's memory and calls k32_handle. The client gets an answer in any case."""
         block = request_block(request)
         if len(block) > self._request_bytes:
-            _answer(request, "too_large", self._request_bytes)
+            answer(request, "too_large", self._request_bytes)
             return
         self._response.open(request)
         failure = "no_buffer"
@@ -132,20 +132,20 @@ class PodAbi:
                 failure = "no_response"
                 self._call(_HANDLE, place, len(block), timeout_ms=self._timeout_ms)
             if not self._response.begun:
-                _answer(request, failure)
+                answer(request, failure)
                 self._log(text("statuses", failure, method=request.method, target=request.target))
         except PodExit:
             if self._response.begun:
                 request.answered = True
             else:
-                _answer(request, failure)
+                answer(request, failure)
             raise
         except Trap as trap:
             # What the pod had begun to say, and nobody has seen, is worth nothing: it may be half of it.
             if self._response.stands:
                 request.answered = True
             elif trap.kind != "interrupted":
-                _answer(request, failure)
+                answer(request, failure)
             raise
         finally:
             self._response.close()
@@ -185,7 +185,7 @@ class PodAbi:
         return place
 
 
-def _answer(request: HttpCall, failure: str, limit: int = 0) -> None:
+def answer(request: HttpCall, failure: str, limit: int = 0) -> None:
     """The answer that the node gives in the pod's place; `limit` is what a request may have, if it was too large."""
     status, body = ABI.answers[failure]
     request.response_status = HTTPStatus(status)

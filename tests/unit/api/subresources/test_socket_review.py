@@ -99,7 +99,7 @@ async def test_a_node_refuses_the_ports_of_kube32_at_its_other_addresses(ask, mo
     review = SocketGateway(ControlPlane(), Dialer(["0.0.0.0/0"]), RouteTable).review_socket
     approval = {"address": OUTSIDE, "port": port, "node": False, "kube32Port": True}
     assert await review("default/p", OUTSIDE, port, protocol) == approval
-    monkeypatch.setattr("kube32.proxy.socket_gateway._is_own", lambda address: address == OUTSIDE)
+    monkeypatch.setattr("kube32.proxy.socket_gateway.is_own_address", lambda address: address == OUTSIDE)
     assert await review("default/p", OUTSIDE, port, protocol) == {
         "error": -1,
         "cause": text.sockets.reserved(),

@@ -5,8 +5,8 @@ from pathlib import Path
 import pytest
 
 from kube32.console.errors import UserError
+from kube32.deploy.watching import Sources
 from kube32.project.new import new_project
-from kube32.project.watching import Sources
 
 
 @pytest.fixture
