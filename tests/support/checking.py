@@ -9,6 +9,7 @@ from click.testing import CliRunner
 from tests.conftest import BIN
 
 from kube32.cli.command import app
+from kube32.project import folder as project_folder
 
 
 def run(*words):
@@ -18,6 +19,18 @@ def run(*words):
 def texts(found):
     """Each Finding as `deploy` prints it after the severity."""
     return [str(each) for each in found]
+
+
+def count_readings(monkeypatch):
+    """Returns a list that gets the folder of each reading of a project."""
+    folders, collect = [], project_folder.collect
+
+    def counted(source, *arguments, **options):
+        folders.append(source)
+        return collect(source, *arguments, **options)
+
+    monkeypatch.setattr(project_folder, "collect", counted)
+    return folders
 
 
 def write(folder, files):

@@ -36,6 +36,7 @@ from kube32.testing import neighbors, step_checks
 from kube32.testing import plan as test_plan
 
 _KEY = re.compile(r"(?<![a-z0-9-])([a-z0-9-]+)[\"']?:")
+_MOST_STAND_INS = 2000  # twice the Devices that a file may have
 
 
 @dataclass(frozen=True, slots=True)
@@ -169,7 +170,8 @@ class _Checker:
             return
         names = {name for lines in self._lines.values() for name in lines.devices}
         if file != DEVICES or not names:  # any key may be a name
-            names.update(_KEY.findall(file_at(self._folder / file).yaml_text))
+            keys = dict.fromkeys(_KEY.findall(file_at(self._folder / file).yaml_text))
+            names.update(list(keys)[:_MOST_STAND_INS])
         specs = {name_of(device): spec_of(device) for device in self._wanted.devices}
         for name in sorted(names - self._devices.keys()):
             self._faulty.add(name)

@@ -21,6 +21,7 @@ from kube32.project.lines import Lines
 from kube32.rules.model import quoted, unknown
 
 _ANY_NODE = "any"
+_UNKNOWN_SETTING = ("spec.config", "FieldValueForbidden")
 _LONGEST_PATH = 300  # a longer one ends with a key of the user's
 _EXPECTED = {
     "string": "text; put it in quotes",
@@ -53,10 +54,7 @@ def validate(manifest: Obj, lines: Lines, *, warns_of_config: bool = True) -> Ve
     _check_types(obj, schemas.Type("object", resource.schema_name), "", problems)
     faulty = sorted(problems)
     for path, message in _refusals(obj):
-        is_consequence = _overlaps(path, faulty)
-        # The file's reader reports an unknown setting at its own line, with a suggestion.
-        is_unknown_setting = message.startswith("spec.config: Forbidden")
-        if not (is_consequence or is_unknown_setting):
+        if not _overlaps(path, faulty):
             problems[path] = message
             insort(faulty, path)
     verdict = Verdict(obj)
@@ -111,8 +109,10 @@ def _refusals(obj: Obj) -> list[tuple[str, str]]:
         standalone.validate_create(resource, obj, limits)
     except ApiFailure as failure:
         causes = (failure.details or {}).get("causes", ())
-        found = [(cause["field"], f"{cause['field']}: {cause['message']}") for cause in causes]
-        return found or [("", failure.message)]
+        # The file's reader reports an unknown setting at its own line, with a suggestion.
+        others = [each for each in causes if (each["field"], each["reason"]) != _UNKNOWN_SETTING]
+        found = [(cause["field"], f"{cause['field']}: {cause['message']}") for cause in others]
+        return found if causes else [("", failure.message)]
     return []
 
 

@@ -144,7 +144,7 @@ async def settle(
         try:
             await rollout.wait(cluster, done["metadata"]["name"], advice, translate)
         except UserError as error:
-            raise UserError(f"{error}{await _earlier_version(cluster, done)}", error.code) from None
+            raise await _with_earlier_version(cluster, done, error) from None
     elif done["kind"] == "Device":
         await rollout.wait_for_driver(cluster, done, translate)
         cluster.findings.extend(await entity_checks.warnings(cluster.client, done))
@@ -152,16 +152,16 @@ async def settle(
         print(f"next: {await _next(cluster, plan, done)}", flush=True)
 
 
-async def _earlier_version(cluster: Cluster, deployment: Obj) -> str:
-    """The end of the error of a failed rollout, which says what runs now."""
+async def _with_earlier_version(cluster: Cluster, deployment: Obj, error: UserError) -> UserError:
+    """The error of a failed rollout, with what runs now."""
     pods = (await cluster.client.list("Pod", cluster.namespace)).items
     own = [pod for pod in pods if (controller_of(pod) or {}).get("uid") == uid_of(deployment)]
     ready = [pod for pod in own if is_true(pod, "Ready") and not is_deleting(pod)]
     newest = template_hash(spec_of(deployment)["template"])
     if any(labels_of(pod).get("pod-template-hash") != newest for pod in ready):
-        return "; the previous version keeps running"
+        return UserError(f"{error}; the previous version keeps running", error.code)
     is_edit = deployment["metadata"]["generation"] > 1
-    return restore.NOTHING_RUNS if is_edit and not ready else ""
+    return restore.NothingRuns(error) if is_edit and not ready else error
 
 
 def _may_take_requests(plan: Program) -> bool:

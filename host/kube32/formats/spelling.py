@@ -27,11 +27,16 @@ def nearest(word: str, known: Collection[str]) -> str | None:
 
 
 def _candidates(typed: str, known: Collection[str]) -> Collection[str]:
-    """Comparing words is slow, so of a long list these are the word's neighbors in alphabetical order."""
+    """Comparing words is slow, so of a long list these are the words that start or end most like it."""
     if len(known) <= _MOST_COMPARED:
         return known
+    backwards = _neighbors(typed[::-1], [each[::-1] for each in known])
+    return {*_neighbors(typed, known), *(each[::-1] for each in backwards)}
+
+
+def _neighbors(word: str, known: Collection[str]) -> list[str]:
     ordered = sorted(known)
-    at = bisect.bisect(ordered, typed)
+    at = bisect.bisect(ordered, word)
     return ordered[max(0, at - _NEIGHBORS) : at + _NEIGHBORS]
 
 

@@ -69,6 +69,10 @@ class UserFile:
             raise self._content
         return self._content[:count]
 
+    def exceeds(self, limit: int) -> bool:
+        """Whether it is a regular file of more bytes."""
+        return self._is_regular and isinstance(self._content, bytes) and len(self._content) > limit
+
     def _bounded(self, limit: int) -> bytes:
         if len(data := self.start(limit + 1)) > limit:
             raise TextError(f"the file exceeds the limit of {limit} bytes", 1)

@@ -12,6 +12,7 @@ import orjson
 from kube32.contract import LIMITS
 from kube32.contract.devices import DESCRIPTIONS, DRIVERS, driver_module, setting_key
 from kube32.formats.duration import duration_ms
+from kube32.formats.spelling import nearest
 from kube32.model.devices import built_in_of, variable_name
 from kube32.model.objects import Obj
 from kube32.rules.model import quoted, unknown
@@ -89,7 +90,7 @@ def driver_problems(spec: Obj) -> dict[str, str]:
         if driver.lower() in names.split():
             return {"spec.driver": f"Kube32 has no driver {quoted(driver)}; did you mean {meant!r}?"}
     problem = str(unknown("driver", driver, DRIVERS, "Kube32"))
-    if not problem.endswith("?"):
+    if nearest(driver, DRIVERS) is None:
         problem += f"; name a Python file, set image, or choose from {', '.join(DRIVERS)}"
     return {"spec.driver": problem}
 

@@ -4,7 +4,7 @@ The offers come from the board's file if there is no cluster or the node is simu
 """
 
 import copy
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import dataclass, replace
@@ -58,16 +58,21 @@ def check(wanted: Wanted, board: str, *, is_worker: bool = False, others: list[O
 
     nodes = sorted(_named_nodes(wanted)) or [board]
 
-    def site_of(node: str) -> Site:
-        site = fit_sites.of_board(node, limits, [start for start in _arriving(plan) if start.node == node])
-        title = f"{site.title} (node {node})" if len(nodes) > 1 else site.title
+    def sites_now() -> list[Site]:
+        arriving = defaultdict(list)
+        for start in _arriving(plan):
+            arriving[start.node].append(start)
+        return [fit_sites.of_board(node, limits, arriving[node]) for node in nodes]
+
+    def completed(site: Site) -> Site:
+        title = f"{site.title} (node {site.node})" if len(nodes) > 1 else site.title
         return _completed(plan, wanted, replace(site, title=title))
 
-    for node in nodes if wanted.python_programs else ():
+    for site in sites_now() if wanted.python_programs else ():
         from kube32.deploy.fit import python_memory  # slow to import
 
-        python_memory.lower_for_board(plan, wanted, site_of(node))
-    sites = list(map(site_of, nodes))
+        python_memory.lower_for_board(plan, wanted, completed(site))
+    sites = list(map(completed, sites_now()))
     verdict = judge(plan, wanted, sites)
     missing = dict.fromkeys(problem for site in sites for problem in _missing_hardware(site))
     return Verdict(

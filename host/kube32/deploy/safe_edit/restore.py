@@ -33,8 +33,13 @@ from kube32.model.objects import (
 from kube32.operations import objects, rollout
 from kube32.project import manifests
 
-NOTHING_RUNS = "; no version is running"
-"""The end of the error of a failed rollout, before anything is restored."""
+
+class NothingRuns(UserError):
+    """A rollout has failed, and nothing is restored yet."""
+
+    def __init__(self, cause: UserError) -> None:
+        super().__init__(f"{cause}; no version is running", cause.code)
+        self.cause = cause
 
 
 @asynccontextmanager
@@ -51,7 +56,8 @@ async def after_failure(cluster: Cluster, plan: Plan) -> AsyncIterator[None]:
         if not (outcome := await _restore(cluster, plan, main, original)):
             raise
         code = error.code if isinstance(error, UserError) else 1
-        raise UserError(f"{str(error).removesuffix(NOTHING_RUNS)}; {outcome}", code) from None
+        cause = error.cause if isinstance(error, NothingRuns) else error
+        raise UserError(f"{cause}; {outcome}", code) from None
 
 
 async def _restore(cluster: Cluster, plan: Plan, change: Change, original: Obj) -> str:

@@ -20,6 +20,7 @@ from kube32.project.files import RULES, files_of
 from kube32.project.top_fields import parsed
 from kube32.python.source.settings import Settings
 from kube32.rules import reader, zones
+from kube32.rules.objects import FILE_BYTES
 from kube32.rules.project_zone import zone_in
 
 DATA_BYTES = 32 << 10
@@ -41,7 +42,8 @@ def read(folder: Path, errors: Errors = FIRST_ERROR) -> Settings:
         errors.report(problem)
     if setting := files.settings.get("defaults"):
         check_defaults("defaults", str(setting.node.value), errors.at(setting.place))
-    zone = parsed(files, "timezone", reader.read_zone, errors) or zone_in(files[RULES])
+    of_rules = None if files[RULES].exceeds(FILE_BYTES) else zone_in(files[RULES])
+    zone = parsed(files, "timezone", reader.read_zone, errors) or of_rules
     data = parsed(files, "files", partial(_files, folder), errors)
     is_unread = files.has_unread_settings or ("files" in files.settings and data is None)
     return Settings(
