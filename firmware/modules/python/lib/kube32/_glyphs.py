@@ -3,7 +3,7 @@
 import _k32
 import framebuf
 
-_FONT = b""  # _library.py inserts the five columns of each glyph, with the top pixel in bit 0
+_FONT = b""  # library.py inserts the five columns of each glyph, with the top pixel in bit 0
 
 
 def _start_of(character: str) -> int:
