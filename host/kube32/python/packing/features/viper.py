@@ -94,6 +94,7 @@ def _cast(kind: str, value: ast.expr) -> ast.expr:
 class _Function:
     def __init__(self, types: dict[str, str], constants: set[str]) -> None:
         self._types = dict.fromkeys(constants, "int") | types
+        self._values: dict[ast.expr, tuple[ast.expr, str]] = {}
 
     def edits(self, body: list[ast.stmt]) -> Iterator[_Edit]:
         for statement in body:
@@ -153,7 +154,12 @@ class _Function:
         return result
 
     def _value(self, node: ast.expr) -> tuple[ast.expr, str]:
-        """The translated expression, and its type."""
+        """The translated expression, and its type. Each level asks for its operands' more than once."""
+        if node not in self._values:
+            self._values[node] = self._translated(node)
+        return self._values[node]
+
+    def _translated(self, node: ast.expr) -> tuple[ast.expr, str]:
         match node:
             case ast.Constant(value):
                 return node, "int" if _is_small_int(value) else _OBJECT
