@@ -18,7 +18,7 @@ from bench.programs import BenchFailed
 from kube32.client.api import ApiClient
 from kube32.client.http import HttpTransport
 from kube32.client.kubeconfig import load_kubeconfig
-from kube32.client.node_folder import NodeFolder
+from kube32.client.temporary_node import TemporaryNode
 
 BIN = Path(sys.executable).parent
 START_S = 180.0
@@ -37,7 +37,7 @@ class Process:
 
     async def until_ready(self) -> float:
         """Waits for the ready file; seconds since the process was spawned."""
-        if (facts := await NodeFolder(self.folder).ready(self._is_starting, START_S)) is None:
+        if (facts := await TemporaryNode(self.folder).ready(self._is_starting, START_S)) is None:
             raise self._failure()
         self.facts = facts
         return time.perf_counter() - self.spawned
@@ -51,7 +51,7 @@ class Process:
         return self.popen.poll() is None and time.perf_counter() - self.spawned <= START_S
 
     def _failure(self) -> BenchFailed:
-        return BenchFailed(f"{self.name} did not start:\n{NodeFolder(self.folder).log()}")
+        return BenchFailed(f"{self.name} did not start:\n{TemporaryNode(self.folder).log()}")
 
     def stop(self) -> None:
         """Ends the process, in order when it can."""
@@ -101,7 +101,9 @@ class BenchCluster:
         self, name: str, *arguments: str, program: Path = BIN / "kube32-sim", under: Sequence[str] = ()
     ) -> Process:
         """Starts kube32-sim, or what takes its options, `under` a profiler's command; `until_ready` waits for it."""
-        return self.spawn(name, *under, str(program), *NodeFolder(self.folder / name).prepare(), *arguments)
+        return self.spawn(
+            name, *under, str(program), *TemporaryNode(self.folder / name).prepare(), *arguments
+        )
 
     def join(self, name: str, program: Path = BIN / "kube32-sim", *options: str) -> Process:
         """Starts a worker of "control"."""

@@ -15,7 +15,7 @@ from bench.link import plaintext_token
 from bench.move import SPACE, push, until_running
 from kube32.client.api import ApiClient
 from kube32.client.board import RemoteBoard
-from kube32.client.node_folder import NodeFolder
+from kube32.client.temporary_node import TemporaryNode
 from kube32.system.sockets import free_port
 
 EDGES, FRAMES = sized(100, 2), sized(10, 2)
@@ -112,7 +112,7 @@ async def instructions(report: Report, program: Path) -> None:
 
 async def _count(report: Report, cluster: BenchCluster, client: ApiClient, worker: list[str]) -> None:
     callgrind = Callgrind(cluster.folder)
-    options = NodeFolder(cluster.folder / "counted").prepare()
+    options = TemporaryNode(cluster.folder / "counted").prepare()
     process = cluster.spawn("counted", *callgrind.command, *worker, *options, "--hardware", "devkit")
     await process.until_ready()
     await _start(client, "counted")

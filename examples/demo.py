@@ -32,7 +32,7 @@ from kube32.sim.clusters import process_of
 sys.path.insert(0, str(Path(__file__).resolve().parent))
 from demo_core import Core, CoreFailed
 
-from kube32.client.node_folder import NodeFolder
+from kube32.client.temporary_node import TemporaryNode
 from kube32.console.errors import UserError
 
 ROOT = Path(__file__).resolve().parent.parent
@@ -195,7 +195,7 @@ class Demo:
 
     def start(self, name: str, *arguments: str, program: Path = BIN / "kube32-sim") -> dict[str, Any]:
         """Starts one node and waits for its ready file."""
-        folder = NodeFolder(self.state / name)
+        folder = TemporaryNode(self.state / name)
         command = [str(program), *folder.prepare(), *arguments]
         with folder.log_file.open("wb") as log:
             process = subprocess.Popen(command, stdout=log, stderr=log, start_new_session=True)

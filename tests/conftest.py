@@ -24,8 +24,8 @@ import wasmtime
 import yaml
 from hypothesis import HealthCheck, settings
 
-from kube32.client.node_folder import NodeFolder
 from kube32.client.quick_import import collect_seldom
+from kube32.client.temporary_node import TemporaryNode
 from tests import leases, warm
 from tests.lane import examples
 from tests.patience import PATIENCE, PATIENCE_S
@@ -151,7 +151,7 @@ class SimCluster:
                 self.control_plane_name = name
             if self.control_plane_kind == "firmware" and program.name == "kube32-sim":
                 program, arguments = node_program(), ("--control-plane", *arguments)
-        folder = NodeFolder(self.folder / name)
+        folder = TemporaryNode(self.folder / name)
         command = [str(program), *folder.prepare()]
         if not keeps and "--enable-flash" not in arguments:
             command.append("--ephemeral")

@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Any, Self, TypeVar
 
 import requests
-from kube32.client.node_folder import NodeFolder
+from kube32.client.temporary_node import TemporaryNode
 from kube32.console.errors import UserError
 from kube32.model.objects import is_true
 from kube32.system.sockets import free_port
@@ -131,7 +131,7 @@ class Fleet:
         self._node(name, node, "--worker", "--kubeconfig", self.folder / site / "worker.kubeconfig", *flags)
 
     def _node(self, name: str, node: Path, *flags: str | Path) -> None:
-        folder = NodeFolder(self.folder / name)
+        folder = TemporaryNode(self.folder / name)
         self.start(name, node, *folder.prepare(), *flags)
         if folder.wait(lambda: self.processes[name].poll() is None, _START_S) is None:
             raise UserError(f"node {name} did not start:\n{self.log(name)}")

@@ -8,7 +8,7 @@ from collections.abc import Awaitable, Callable, Sequence
 from pathlib import Path
 from typing import Any, ClassVar
 
-from kube32.client.node_folder import NodeFolder
+from kube32.client.temporary_node import TemporaryNode
 from kube32.conformance.errors import CannotRun
 from kube32.model.objects import Obj
 from kube32.system import processes
@@ -35,7 +35,7 @@ class NodeProcess:
 
     async def start(self, *options: str, token: str = "") -> Obj:
         """Waits until the node is Ready, and returns the content of its ready file. Raises CannotRun."""
-        node = NodeFolder(self.folder)
+        node = TemporaryNode(self.folder)
         environment = {name: value for name, value in os.environ.items() if name not in _VARIABLES}
         environment |= {"KUBE32_TOKEN": token} if token else {}
         arguments = (*node.prepare(), *options)

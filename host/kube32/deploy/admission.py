@@ -13,12 +13,12 @@ from kube32.console.errors import UserError
 from kube32.console.findings import Finding
 from kube32.contract import NAMES, limits_for
 from kube32.contract.devices import DESCRIPTIONS
+from kube32.formats.spelling import quoted, unknown
 from kube32.model.objects import Obj, name_of, spec_of
 from kube32.model.programs import as_reference, is_plain
 from kube32.operations.objects import resource_for, short_title
 from kube32.project import device_settings, manifests
 from kube32.project.lines import Lines
-from kube32.rules.model import quoted, unknown
 
 _ANY_NODE = "any"
 _UNKNOWN_SETTING = ("spec.config", "FieldValueForbidden")

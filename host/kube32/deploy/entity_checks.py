@@ -6,16 +6,18 @@ import orjson
 
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.devices import RemoteDevice
+from kube32.console.errors import UserError
 from kube32.console.findings import Finding, device_warning
 from kube32.contract.data import load
 from kube32.contract.devices import DESCRIPTIONS, setting_key
 from kube32.contract.mqtt import BOUNDS, ENTITIES
 from kube32.deploy import peer_checks
+from kube32.formats.spelling import quoted, unknown
 from kube32.model import outputs as model_outputs
 from kube32.model.entities import TYPES, Description, is_valid_member
 from kube32.model.objects import Obj, name_of, spec_of
 from kube32.rules.catalog import known
-from kube32.rules.model import RulesError, RuleSet, quoted, unknown
+from kube32.rules.model import RuleSet
 from kube32.rules.words import Words
 
 _CHOICES: Obj = load("entities.yaml")["choices"]
@@ -141,7 +143,7 @@ def missing_output(name: str, descriptions: Mapping[str, Obj]) -> str:
         return ""
     try:
         Words("", {owner: known({"metadata": {"name": owner}}, descriptions[owner])})._outputs(name)
-    except RulesError as error:
+    except UserError as error:
         return str(error)
     return ""
 

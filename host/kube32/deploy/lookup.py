@@ -6,13 +6,13 @@ from pathlib import Path
 from kube32.client.cluster import Cluster
 from kube32.console.errors import UserError
 from kube32.deploy.inventory import Inventory
+from kube32.formats.spelling import unknown
 from kube32.model.names import is_dns_label
 from kube32.model.objects import Obj, namespace_of
 from kube32.model.projects import owners_of
 from kube32.project import device_file, program
 from kube32.project.files import MANIFEST, files_of
 from kube32.project.source import Project
-from kube32.rules.model import unknown
 
 
 def project_for(cluster: Cluster, written: str) -> tuple[Cluster, str, Path | None]:

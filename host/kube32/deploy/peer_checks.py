@@ -4,11 +4,13 @@ import math
 import re
 from collections.abc import Iterable, Iterator, Mapping
 
+from kube32.console.errors import UserError
 from kube32.contract.devices import DESCRIPTIONS, DRIVERS
+from kube32.formats.spelling import unknown
 from kube32.model import outputs
 from kube32.model.objects import Obj, name_of, spec_of
 from kube32.rules.catalog import Known, known
-from kube32.rules.model import RulesError, RuleSet, unknown
+from kube32.rules.model import RuleSet
 from kube32.rules.words import Words
 
 _FIELD = re.compile(r"\{\{|\{([^{}.:]+)\.([^{}:]+)")
@@ -87,7 +89,7 @@ def _in_cover(cover: Known, peers: Mapping[str, Known]) -> Iterator[Problem]:
     if name != owner:
         try:
             (opener,) = Words("", {owner: opener})._outputs(name)
-        except RulesError as error:
+        except UserError as error:
             yield "opener", f"opener: {error}"
             return
     if not opener.takes("set", "on", "for_s"):

@@ -31,6 +31,7 @@ from kube32.deploy.inventory import Inventory
 from kube32.deploy.page import layout, planning
 from kube32.deploy.plan import Options, Plan, Step
 from kube32.deploy.safe_edit import modules, store
+from kube32.formats.spelling import unknown
 from kube32.formats.user_files import file_at
 from kube32.model.devices import home_of
 from kube32.model.objects import Obj, annotation, labels_of, name_of, namespace_of, node_of, spec_of
@@ -45,7 +46,6 @@ from kube32.project.files import DEVICES, MANIFEST
 from kube32.project.ownership import claim, label
 from kube32.project.wanted import Wanted
 from kube32.rules import LABEL, Compiled, compile_text, pod_name, read_file
-from kube32.rules.model import unknown
 from kube32.rules.objects import name_in
 
 

@@ -8,13 +8,13 @@ from kube32.console.errors import UserError
 from kube32.deploy import lock, workflow
 from kube32.deploy.plan import Options
 from kube32.deploy.rule_pods import stop
+from kube32.formats.spelling import unknown
 from kube32.model.objects import (
     labels_of,
     name_of,
 )
 from kube32.project.wanted import Wanted
 from kube32.rules import LABEL
-from kube32.rules.model import unknown
 from kube32.rules.objects import name_in
 
 

@@ -4,11 +4,12 @@ import re
 from collections.abc import Mapping
 
 from kube32.client.cluster import Cluster
+from kube32.console.errors import UserError
 from kube32.deploy.plan import Plan
 from kube32.model.objects import Obj, annotation, is_deleting, name_of
 from kube32.model.rule_sets import SUMMARY_KEY
-from kube32.rules import RulesError, pod_name
 from kube32.rules import format as fmt
+from kube32.rules import pod_name
 from kube32.rules.catalog import known
 from kube32.rules.words import Words
 
@@ -77,5 +78,5 @@ def _outputs(words: Words, word: str) -> list[str]:
     """The existing outputs that a word of a rule stands for."""
     try:
         return [output.name for output in words._outputs(word)]
-    except RulesError:
+    except UserError:
         return []

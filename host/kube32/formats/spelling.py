@@ -5,6 +5,8 @@ import difflib
 import reprlib
 from collections.abc import Collection
 
+from kube32.console.errors import UserError
+
 _SHORT = reprlib.Repr()
 _SHORT.maxstring = 70
 _MOST_COMPARED = 100
@@ -44,3 +46,13 @@ def suggestion(word: str, known: Collection[str], plural: str) -> str:
     """The end of a message about an unknown word: the nearest known one, or else all of them."""
     meant = nearest(word, known)
     return f"did you mean {quoted(meant)}?" if meant else f"the {plural} are {', '.join(known)}"
+
+
+def unknown(what: str, word: str, known: Collection[str], owner: str = "") -> UserError:
+    """The error for a word that is not among `known`, with the nearest one."""
+    problem = f"{owner} has no {what} {quoted(word)}" if owner else f"unknown {what} {quoted(word)}"
+    if (meant := nearest(word, known)) is not None:
+        return UserError(f"{problem}; did you mean {quoted(meant)}?")
+    if not known:
+        return UserError(f"{problem}; there are none")
+    return UserError(f"{problem}; choose from {', '.join(known)}" if len(known) <= 20 else problem)

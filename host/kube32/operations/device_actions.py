@@ -10,13 +10,13 @@ from kube32.client.devices import RemoteDevice
 from kube32.console.errors import UserError
 from kube32.contract.outputs import reason_text
 from kube32.formats.duration import duration_ms
+from kube32.formats.spelling import unknown
 from kube32.model import outputs as model_outputs
 from kube32.model.devices import problem_of
 from kube32.model.entities import Description, state_of
 from kube32.model.objects import Obj, status_of
 from kube32.operations.devices import find
 from kube32.rules.commands import Command, parse, value_of
-from kube32.rules.model import unknown
 
 NUMBER = re.compile(r"[-+]?([0-9]{1,18}(\.[0-9]*)?|\.[0-9]+)")
 _BRIGHTNESS = "brightness_pct"

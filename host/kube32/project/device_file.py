@@ -16,6 +16,7 @@ from kube32.console.findings import FIRST_ERROR, Errors, Finding, Place
 from kube32.contract import NAMES, resource_of
 from kube32.contract.data import load
 from kube32.formats import yaml_io
+from kube32.formats.spelling import unknown
 from kube32.formats.text_files import TextError
 from kube32.formats.user_files import TEXT_BYTES, file_at
 from kube32.formats.yaml_io import fields
@@ -24,7 +25,6 @@ from kube32.model.names import is_dns_label
 from kube32.model.objects import Obj, name_of, spec_of
 from kube32.project import device_settings, manifest_file, unused_settings
 from kube32.project.files import DEVICES, PYTHON_MAIN, ProjectFiles, files_of
-from kube32.rules.model import unknown
 
 if TYPE_CHECKING:
     from kube32.python.program import Program  # slow to import

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 
 from kube32.console.findings import Finding, Severity
 from kube32.contract.devices import setting_key
+from kube32.formats.spelling import quoted
 from kube32.model import outputs as model_outputs
 from kube32.model.entities import mapping
 from kube32.model.objects import Obj, name_of, spec_of
@@ -14,7 +15,6 @@ from kube32.project import device_settings
 from kube32.project.files import DEVICES, MANIFEST
 from kube32.project.lines import Lines
 from kube32.project.wanted import Wanted
-from kube32.rules.model import quoted
 
 if TYPE_CHECKING:
     from kube32.python.program import Program  # slow to import

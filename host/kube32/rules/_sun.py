@@ -8,9 +8,10 @@ from zoneinfo import ZoneInfo
 
 import yaml
 
+from kube32.console.errors import UserError
 from kube32.formats.yaml_io.nodes import error_at
 from kube32.rules import format as fmt
-from kube32.rules.model import RulesError, Term
+from kube32.rules.model import Term
 from kube32.rules.words import Words, duration
 
 NO_LOCATION = (
@@ -87,7 +88,7 @@ def moment_in(word: str, words: Words) -> Moment | None:
         return Moment(0, _ANCHORS[name])
     minutes, rest = divmod(duration(written) if written else words.duration(), 60_000)
     if rest or minutes > _LONGEST_OFFSET_H * 60:
-        raise RulesError(f"an offset from {name} must be whole minutes, and at most {_LONGEST_OFFSET_H}h")
+        raise UserError(f"an offset from {name} must be whole minutes, and at most {_LONGEST_OFFSET_H}h")
     return Moment(-minutes if sign == "-" else minutes, _ANCHORS[name])
 
 

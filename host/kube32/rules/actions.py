@@ -1,15 +1,17 @@
-"""Parses actions, and checks them against their Devices (docs/reference/rules.md). The functions raise RulesError."""
+"""Parses actions, and checks them against their Devices (docs/reference/rules.md). The functions raise UserError."""
 
 import json
 import math
 
+from kube32.console.errors import UserError
+from kube32.formats.spelling import quoted, unknown
 from kube32.model import outputs as model_outputs
 from kube32.model.objects import Obj
 from kube32.rules import format as fmt
 from kube32.rules import sequences
 from kube32.rules.catalog import Known
 from kube32.rules.commands import Command, parse, split, value_of
-from kube32.rules.model import Action, Reading, RulesError, quoted, unknown
+from kube32.rules.model import Action, Reading
 from kube32.rules.words import Words, duration, is_number
 
 _SWITCHING = {"on": fmt.DO_ON, "off": fmt.DO_OFF, "toggle": fmt.DO_TOGGLE}
@@ -24,10 +26,10 @@ def parse_actions(words: Words) -> list[Action]:
     actions = _actions(words)
     while words.accept(","):
         if is_number(words.next) and words.next not in words.devices:
-            raise RulesError("unexpected ',' in a number; write decimals as in 21.5")
+            raise UserError("unexpected ',' in a number; write decimals as in 21.5")
         actions += _actions(words)
     if words.next == "and":
-        raise RulesError("separate actions with commas")
+        raise UserError("separate actions with commas")
     if words.next:
         raise words.surplus()
     return actions
@@ -43,7 +45,7 @@ def _actions(words: Words) -> list[Action]:
     if name == "stop" and sequences.follows_stop(words):
         return [sequences.stop_action(words)]
     if name not in words.devices and name in sequences.names_in(words):
-        raise RulesError(f"{name} is a rule, not a Device; to end its sequence, write 'stop {name}'")
+        raise UserError(f"{name} is a rule, not a Device; to end its sequence, write 'stop {name}'")
     device = words.device(name.partition(".")[0], "wait", "block", "stop")
     lacks_verb = words.next in _SWITCHING and words.next not in _verbs(device)
     if "." not in name and not (device.outputs and lacks_verb):
@@ -51,11 +53,11 @@ def _actions(words: Words) -> list[Action]:
     outputs = words._outputs(name)
     if name.endswith(f".{model_outputs.ALL}"):
         if not words.accept("off"):
-            raise RulesError(f"{name} takes only 'off' and 'block'; name each output that is to be turned on")
+            raise UserError(f"{name} takes only 'off' and 'block'; name each output that is to be turned on")
         fade = words.take("a duration such as 5m") if words.accept("over") else ""
         return [_with_fade(Action(fmt.DO_OFF, output.name, "off"), fade) for output in outputs]
     if "." in outputs[0].name and outputs[0].entities["on"].get("type") == "cover" and words.next != "off":
-        raise RulesError(f"a cover cannot be turned on; write '{device.name} open' or '{device.name} close'")
+        raise UserError(f"a cover cannot be turned on; write '{device.name} open' or '{device.name} close'")
     return _of_command(words, outputs[0])
 
 
@@ -69,7 +71,7 @@ def _of_command(words: Words, device: Known) -> list[Action]:
     name = device.name
     verbs = _verbs(device)
     if not verbs:
-        raise RulesError(f"{name} has no actions")
+        raise UserError(f"{name} has no actions")
     command = _command(words, device)
     verb, is_settable = command.verb, device.takes("set", "value")
     is_level = command.amount.endswith("%") and (
@@ -78,13 +80,13 @@ def _of_command(words: Words, device: Known) -> list[Action]:
     if is_level or (verb in _SWITCHING and device.takes("set", "on")):
         return _switch_actions(command, device)
     if command.fade:
-        raise RulesError("only on, off, toggle and a percentage take 'over'")
+        raise UserError("only on, off, toggle and a percentage take 'over'")
     if verb in ("set", "add") and is_settable and (command.amount or not command.members):
         return [_number_action(command, device)]
     if verb == "block" and verb not in verbs:
-        raise RulesError(f"write 'block {name}'")
+        raise UserError(f"write 'block {name}'")
     if command.amount:
-        raise RulesError(
+        raise UserError(
             f"{name} takes no {quoted(command.amount)}; write an action, or a member as KEY=VALUE"
         )
     if verb not in verbs and device.actions is not None:
@@ -106,10 +108,10 @@ def _block(words: Words) -> list[Action]:
     return [Action(fmt.DO_BLOCK, each, "block") for each in blocked]
 
 
-def _partial_block(word: str, device: Known, left_out: list[str]) -> RulesError:
+def _partial_block(word: str, device: Known, left_out: list[str]) -> UserError:
     name = device.name
     for_all = f"write 'block {name}.all'" if {*left_out} <= {*device.outputs} else device.upgrade_advice
-    return RulesError(
+    return UserError(
         f"'block {word}' would leave out {', '.join(f'{name}.{each}' for each in left_out)}; {for_all}, "
         f"or name the outputs that you mean, as in 'block {name}.{device._main_output or device.outputs[0]}'"
     )
@@ -147,9 +149,9 @@ def _level_argument(command: Command, device: Known) -> int:
     """For a percentage. It is 0 for "off"."""
     member = "brightness_pct" if device.actions is None else model_outputs.percent_member(device.actions)
     if not device.takes("set", "on", member):
-        raise RulesError(f"{device.name} has no brightness or speed")
+        raise UserError(f"{device.name} has no brightness or speed")
     if (percent := command.percent) is None:
-        raise RulesError(f"write a whole percentage, as in '{device.name} 40%'")
+        raise UserError(f"write a whole percentage, as in '{device.name} 40%'")
     return percent | fmt.ON_SETS_SPEED if percent and member == "speed_pct" else percent
 
 
@@ -161,20 +163,18 @@ def _switch_action(command: Command, device: Known) -> Action:
         return Action(kind, device.name, verb, brightness)
     limit_ms = duration(typed)
     if kind == fmt.DO_OFF:
-        raise RulesError(
-            f"'off' has no time limit; write '{device.name} off, wait {typed}, {device.name} on'"
-        )
+        raise UserError(f"'off' has no time limit; write '{device.name} off, wait {typed}, {device.name} on'")
     if not device.takes("set", "for_s"):
-        raise RulesError(f"the driver of {device.name} has no time limit; use 'wait', or upgrade the driver")
+        raise UserError(f"the driver of {device.name} has no time limit; use 'wait', or upgrade the driver")
     if limit_ms / 1000 > (longest_s := device.setting("max-on-s", math.inf)):
-        raise RulesError(f"{typed} exceeds the max-on-s of {device.name}, which is {longest_s:g}")
+        raise UserError(f"{typed} exceeds the max-on-s of {device.name}, which is {longest_s:g}")
     return Action(kind, device.name, f"{verb} for {typed}", brightness, limit_ms)
 
 
 def _number_action(command: Command, device: Known) -> Action:
     verb, words = command.verb, Words(command.amount.removesuffix("%"), {})
     if command.members or command.duration or not command.amount:
-        raise RulesError(f"'{verb}' takes one number, as in '{device.name} {verb} 21.5'")
+        raise UserError(f"'{verb}' takes one number, as in '{device.name} {verb} 21.5'")
     thousandths = words.number()
     value = thousandths / 1000 if thousandths % 1000 else thousandths // 1000
     if verb == "add" and "add" in (device.actions or ()):  # the driver then stops at its limits
@@ -183,7 +183,7 @@ def _number_action(command: Command, device: Known) -> Action:
         return Action(fmt.DO_ADD, device.name, f"add {value}", Reading(device.name, "value"), thousandths)
     least, most = device.setting("min", -math.inf), device.setting("max", math.inf)
     if not least <= value <= most:
-        raise RulesError(f"{value} is outside the range of {device.name}, {least:g} to {most:g}")
+        raise UserError(f"{value} is outside the range of {device.name}, {least:g} to {most:g}")
     return Action(fmt.DO_SEND, device.name, f"set {value}", _body({"action": "set", "value": value}))
 
 
@@ -196,9 +196,9 @@ def _other_action(command: Command, device: Known) -> Action:
         if device.actions is not None and key not in device.actions[verb]:
             raise unknown("member", key, device.actions[verb], f"the action {verb}")
         if key in body:
-            raise RulesError(f"{quoted(key)} is given twice")
+            raise UserError(f"{quoted(key)} is given twice")
         if verb == "set" and key in _level_members(device) and device.actions and device.takes("set", "on"):
-            raise RulesError(f"'set' cannot change {key}; write an action such as '{device.name} on for 5m'")
+            raise UserError(f"'set' cannot change {key}; write an action such as '{device.name} on for 5m'")
         options = device.options(key) if verb == "set" else []
         kind = "string" if options else (device.actions or {}).get(verb, {}).get(key)
         body[key] = value_of(value, kind)
@@ -221,5 +221,5 @@ def _is_off(body: Obj, device: Known) -> bool:
 def _body(action: Obj) -> str:
     body = json.dumps(action, separators=(",", ":"), ensure_ascii=False)
     if len(body.encode()) > _MAX_BODY_BYTES:
-        raise RulesError(f"the action exceeds {_MAX_BODY_BYTES} bytes as JSON")
+        raise UserError(f"the action exceeds {_MAX_BODY_BYTES} bytes as JSON")
     return body

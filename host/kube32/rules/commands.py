@@ -5,7 +5,8 @@ import re
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 
-from kube32.rules.model import RulesError, nearest, quoted, unknown
+from kube32.console.errors import UserError
+from kube32.formats.spelling import nearest, quoted, unknown
 
 _AMOUNT = re.compile(r"[-+]?([0-9]+\.?[0-9]*|\.[0-9]+)%?")
 _JSON_SCALAR = re.compile(r"true|false|null|-?(0|[1-9][0-9]{0,17})(\.[0-9]+)?")
@@ -28,22 +29,22 @@ class Command:
 
     @property
     def percent(self) -> int | None:
-        """The level in a command such as `40%`. Raises RulesError."""
+        """The level in a command such as `40%`. Raises UserError."""
         found = _PERCENT.fullmatch(self.amount)
         if not found or self.verb != "set":
             return None
         if int(found[1]) > 100:
-            raise RulesError(f"{self.amount}: the brightness must be from 0% to 100%")
+            raise UserError(f"{self.amount}: the brightness must be from 0% to 100%")
         return int(found[1])
 
 
 def split(text: str) -> list[str]:
-    """The words of a command that no shell has split. A member's value keeps its quotes. Raises RulesError."""
+    """The words of a command that no shell has split. A member's value keeps its quotes. Raises UserError."""
     words: list[str] = _WORD.findall(text)
     for word in words:
         value = word.partition("=")[2]
         if value.startswith('"') and not re.fullmatch(QUOTED, value):
-            raise RulesError(f"{quoted(word)}: the value must end with its closing quote")
+            raise UserError(f"{quoted(word)}: the value must end with its closing quote")
     return ["for" if word == "--for" else word if "=" in word else "".join(word.split()) for word in words]
 
 
@@ -57,7 +58,7 @@ def value_of(text: str, kind: object) -> object:
 
 
 def parse(words: Sequence[str], actions: Collection[str] = ()) -> Command:
-    """`words` follow the Device's name. A driver's `actions` may look like an amount. Raises RulesError."""
+    """`words` follow the Device's name. A driver's `actions` may look like an amount. Raises UserError."""
     rest = list(words)
     lacks_verb = rest[0] not in actions and ("=" in rest[0] or _AMOUNT.fullmatch(rest[0]))
     verb = "set" if lacks_verb else rest.pop(0)
@@ -72,15 +73,15 @@ def parse(words: Sequence[str], actions: Collection[str] = ()) -> Command:
         elif word not in times:
             raise _surplus(word)
         elif times[word]:
-            raise RulesError(f"'{word}' is given twice")
+            raise UserError(f"'{word}' is given twice")
         elif not rest or not rest[0]:
-            raise RulesError(f"expected a duration such as 5m after '{word}'")
+            raise UserError(f"expected a duration such as 5m after '{word}'")
         else:
             times[word] = rest.pop(0)
     return Command(verb, amount, tuple(members), times["for"], times["over"])
 
 
-def _surplus(word: str) -> RulesError:
+def _surplus(word: str) -> UserError:
     if nearest(word, _TIMES):
         return unknown("word", word, _TIMES)
-    return RulesError(f"unexpected {quoted(word)}; write a member as KEY=VALUE, or a time limit as 'for 5m'")
+    return UserError(f"unexpected {quoted(word)}; write a member as KEY=VALUE, or a time limit as 'for 5m'")

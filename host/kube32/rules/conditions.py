@@ -1,12 +1,14 @@
-"""Parses conditions (docs/reference/rules.md). The functions raise RulesError."""
+"""Parses conditions (docs/reference/rules.md). The functions raise UserError."""
 
 import re
 from dataclasses import replace
 
+from kube32.console.errors import UserError
+from kube32.formats.spelling import quoted, unknown
 from kube32.rules import format as fmt
 from kube32.rules import sequences
 from kube32.rules._sun import Moment, SunTerm, moment_in
-from kube32.rules.model import ALL_DAYS, Condition, Reading, RulesError, Term, quoted, unknown
+from kube32.rules.model import ALL_DAYS, Condition, Reading, Term
 from kube32.rules.words import Words, in_range, is_number
 
 DAY_MINUTES = 1440
@@ -35,11 +37,11 @@ def parse_condition(words: Words) -> Condition:
     while words.accept("or"):
         alternatives += _alternative(words)
     if words.next == "for":
-        raise RulesError("write the duration as a field of its own, such as 'for: 5m'")
+        raise UserError("write the duration as a field of its own, such as 'for: 5m'")
     if words.next == ",":
-        raise RulesError("unexpected ','; join conditions with 'and' or 'or', and write decimals as in 21.5")
+        raise UserError("unexpected ','; join conditions with 'and' or 'or', and write decimals as in 21.5")
     if words.next in ("°", "%"):
-        raise RulesError("write the number without a unit")
+        raise UserError("write the number without a unit")
     words.end("and", "or")
     return tuple(map(tuple, alternatives))
 
@@ -51,9 +53,9 @@ def _alternative(words: Words) -> list[list[Term]]:
     if not words.accept("changes"):
         return [terms]
     if len(terms) > 1 or words.next == "and":
-        raise RulesError("'changes' cannot be joined with 'and'; put other conditions in 'if'")
+        raise UserError("'changes' cannot be joined with 'and'; put other conditions in 'if'")
     if terms[0].op == fmt.OP_AT:
-        raise RulesError("'at' is only a moment; remove 'changes'")
+        raise UserError("'at' is only a moment; remove 'changes'")
     words.has_changes = True
     return [terms, [replace(terms[0], is_negated=not terms[0].is_negated)]]
 
@@ -63,14 +65,14 @@ def _term(words: Words) -> Term:
     while words.accept("not"):
         is_negated = not is_negated
     if words.next == "!":
-        raise RulesError(NO_EXCLAMATION)
+        raise UserError(NO_EXCLAMATION)
     if words.next == "(":
-        raise RulesError("parentheses are not supported; 'and' binds more tightly than 'or'")
+        raise UserError("parentheses are not supported; 'and' binds more tightly than 'or'")
     if words.next == "every":
-        raise RulesError("'every' must be the whole of 'when'; put other conditions in 'if'")
+        raise UserError("'every' must be the whole of 'when'; put other conditions in 'if'")
     if words.accept("at"):
         if is_negated:
-            raise RulesError("'at' cannot be negated; use 'not between'")
+            raise UserError("'at' cannot be negated; use 'not between'")
         if (moment := _time(words)).is_of_sun:
             return SunTerm(fmt.OP_AT, days=_optional_days(words), start=moment)
         return Term(fmt.OP_AT, value=moment.minutes << 16, days=_optional_days(words))
@@ -88,16 +90,16 @@ def _time(words: Words) -> Moment:
     if moment := moment_in(word, words):
         return moment
     if not (time := _TIME.fullmatch(word)):
-        raise RulesError(f"{quoted(word)} is not a time from 00:00 to 23:59, sunrise or sunset")
+        raise UserError(f"{quoted(word)} is not a time from 00:00 to 23:59, sunrise or sunset")
     return Moment(int(time[1]) * 60 + int(time[2]))
 
 
 def _period(words: Words) -> Term:
     start = _time(words)
     if not words.accept("and"):
-        raise RulesError("write a period as in 'between 22:00 and 06:00'")
+        raise UserError("write a period as in 'between 22:00 and 06:00'")
     if (end := _time(words)) == start:
-        raise RulesError("the period starts and ends at the same time")
+        raise UserError("the period starts and ends at the same time")
     return between(start, end, _optional_days(words))
 
 
@@ -133,7 +135,7 @@ def _reading(words: Words) -> tuple[Reading, str | None]:
     """The reading with its unit, which is None if the driver is unknown."""
     word = words.take("a reading such as air.temperature_c")
     if "=" in word:
-        raise RulesError(f"{quoted(word)}: write '==' to compare")
+        raise UserError(f"{quoted(word)}: write '==' to compare")
     if running := sequences.running_reading(word, words):
         return running, "bool"
     name, _, key = word.partition(".")
@@ -142,11 +144,11 @@ def _reading(words: Words) -> tuple[Reading, str | None]:
         and (minus := re.fullmatch(r"(.+)-([0-9.]+)", word))
         and minus[1] in words.devices
     ):
-        raise RulesError(f"put spaces around the minus sign: '{minus[1]} - {minus[2]}'")
+        raise UserError(f"put spaces around the minus sign: '{minus[1]} - {minus[2]}'")
     if name not in words.devices and name[:1].isdigit():
-        raise RulesError(f"{quoted(word)} is not a number such as 21.5; write it without a unit")
+        raise UserError(f"{quoted(word)} is not a number such as 21.5; write it without a unit")
     if name in ("sunrise", "sunset") and name not in words.devices:
-        raise RulesError(f"write 'at {name}', or a period such as 'between sunset and sunrise'")
+        raise UserError(f"write 'at {name}', or a period such as 'between sunset and sunrise'")
     device = words.device(name, "at", "between", "every", "not", *_DAY_GROUPS)
     readings = device.readings
     if not key and readings is not None and "value" in readings:
@@ -155,7 +157,7 @@ def _reading(words: Words) -> tuple[Reading, str | None]:
         key = "on"
     if not key:
         example = next(iter(readings or ()), _HEALTHY)
-        raise RulesError(f"name a reading of {name}, as in {quoted(f'{name}.{example}')}")
+        raise UserError(f"name a reading of {name}, as in {quoted(f'{name}.{example}')}")
     if key == _HEALTHY and key not in (readings or ()):
         return Reading(name, key, fmt.READING_HEALTH), "bool"
     if readings is not None and key not in readings:
@@ -183,13 +185,13 @@ def _comparison(words: Words) -> Term:
     is_alone = len(left) == 1 and left[0][0] == 1 and not left_constant
     if not (sign := words.accept(*_COMPARISONS)):
         if words.next == "=":
-            raise RulesError("unknown comparison '='; did you mean '=='?")
+            raise UserError("unknown comparison '='; did you mean '=='?")
         if words.next not in ("", "and", "or", "for", ",", "changes") and not (
             is_alone and left[0][2] == "bool"
         ):
             raise unknown("comparison", words.next, _COMPARISONS)
         if not is_alone or left[0][2] not in ("bool", None):
-            raise RulesError("expected a comparison, as in 'air.temperature_c > 28'")
+            raise UserError("expected a comparison, as in 'air.temperature_c > 28'")
         return Term(fmt.OP_TRUE, left[0][1])
     op, is_negated = _COMPARISONS[sign]
     if is_alone and op == fmt.OP_EQUAL and (term := _equality(words, *left[0][1:], is_negated=is_negated)):
@@ -200,10 +202,10 @@ def _comparison(words: Words) -> Term:
         if unit == "bool" or unit in _TEXT_UNITS:
             name = f"{reading.device}.{reading.name}" if reading.device else f"{reading.name}.running"
             usage = f"'{name}' or 'not {name}'" if unit == "bool" else f'{name} == "TEXT"'
-            raise RulesError(f"{name} is not a number; write {usage}")
+            raise UserError(f"{name} is not a number; write {usage}")
     plus, minus = ([each[1] for each in readings if each[0] == factor] for factor in (1, -1))
     if len(plus) > 1 or len(minus) > 1 or not readings:
-        raise RulesError("compare one reading with a number, or with another reading plus or minus a number")
+        raise UserError("compare one reading with a number, or with another reading plus or minus a number")
     constant = in_range(right_constant - left_constant)
     if not plus:
         return Term(_MIRRORED[op], minus[0], None, -constant, is_negated=is_negated)
@@ -219,12 +221,12 @@ def _equality(words: Words, reading: Reading, unit: str | None, *, is_negated: b
     options = words.devices[reading.device].options(reading.name)
     if unit not in (*_TEXT_UNITS, None) and not options:
         name = f"{reading.device}.{reading.name}"
-        raise RulesError(
+        raise UserError(
             f"{name} has the unit {quoted(str(unit))}; only one with the unit 'text' equals a text"
         )
     text = words.take("")[1:-1]
     if not text.isprintable() or {*text} & {"\\", '"'}:
-        raise RulesError("a text cannot have control characters, backslashes or double quotes")
+        raise UserError("a text cannot have control characters, backslashes or double quotes")
     if options and text not in options:
         raise unknown("option", text, options, f"{reading.device}.{reading.name}")
     text = text.lower() if unit == "uid" else text

@@ -1,49 +1,14 @@
 """A rules file after it has been read and checked."""
 
-import difflib
-import reprlib
-from collections.abc import Collection
 from dataclasses import dataclass, field
 from zoneinfo import ZoneInfo
 
-from kube32.console.errors import UserError
 from kube32.console.findings import Finding
 from kube32.model.objects import Obj
 from kube32.model.outputs import MAIN
 from kube32.rules import format as fmt
 
 ALL_DAYS = 0x7F
-_SHORT = reprlib.Repr()
-_SHORT.maxstring = 70
-
-
-class RulesError(UserError):
-    """A mistake in a rules file, as one line."""
-
-
-def quoted(word: str) -> str:
-    """A user's word for a message: shortened, and with control characters escaped."""
-    return _SHORT.repr(word)
-
-
-def nearest(word: str, known: Collection[str]) -> str | None:
-    """The known word that the user has probably meant."""
-    by_lower = {each.lower(): each for each in known}
-    typed = word.lower()[:100]
-    found = difflib.get_close_matches(typed, by_lower, 1) or [
-        each for each in by_lower if len(typed) > 2 and (each.startswith(typed) or each.endswith(f"/{typed}"))
-    ]
-    return by_lower[found[0]] if found else None
-
-
-def unknown(what: str, word: str, known: Collection[str], owner: str = "") -> RulesError:
-    """The error for a word that is not among `known`, with the nearest one."""
-    problem = f"{owner} has no {what} {quoted(word)}" if owner else f"unknown {what} {quoted(word)}"
-    if (meant := nearest(word, known)) is not None:
-        return RulesError(f"{problem}; did you mean {quoted(meant)}?")
-    if not known:
-        return RulesError(f"{problem}; there are none")
-    return RulesError(f"{problem}; choose from {', '.join(known)}" if len(known) <= 20 else problem)
 
 
 @dataclass(frozen=True, slots=True)

@@ -9,6 +9,7 @@ from hashlib import sha256
 from importlib.resources import files
 from pathlib import Path, PurePosixPath
 
+from kube32.console.errors import UserError, about_file
 from kube32.console.findings import FIRST_ERROR, Errors, Place
 from kube32.contract import NAMES, limits_for
 from kube32.formats.text_files import TextError
@@ -19,7 +20,7 @@ from kube32.model.rule_sets import LABEL, SUMMARY_KEY
 from kube32.rules import reader
 from kube32.rules.catalog import known
 from kube32.rules.format import FILE_VARIABLE, MAX_DEVICES, PROGRAM_PATH
-from kube32.rules.model import RulesError, RuleSet
+from kube32.rules.model import RuleSet
 from kube32.rules.program import encode, id_of
 from kube32.rules.project_zone import zone_beside
 
@@ -70,26 +71,15 @@ def pod_name(name: str) -> str:
     return name if name == _DEFAULT_NAME else f"{name}-rules"
 
 
-def _default_name(path: Path) -> str:
-    """The name of a file's rules, unless it sets one."""
-    return "".join(c if c.isascii() and c.isalnum() else "-" for c in path.stem.lower()).strip("-")
-
-
 def name_in(path: Path, text: str | None = None) -> str:
-    """The name of a file's rules, whatever their Devices. With `text`, the file is not read. Raises RulesError."""
-    try:
-        return reader.name_of(read_file(path) if text is None else text, _default_name(path))
-    except TextError as error:
-        raise _located(path, error) from None
+    """The name of a file's rules, whatever their Devices. With `text`, the file is not read. Raises UserError."""
+    with about_file(path):
+        return reader.name_of(read_file(path) if text is None else text, path)
 
 
 def read_file(path: Path) -> str:
     """Raises UserError."""
     return file_at(path).read_yaml(FILE_BYTES)
-
-
-def _located(path: Path, error: TextError) -> RulesError:
-    return RulesError(error.message, file=path, line=error.line)
 
 
 def compile_text(
@@ -101,15 +91,15 @@ def compile_text(
     default_node: str = "",
     errors: Errors = FIRST_ERROR,
 ) -> Compiled:
-    """`descriptions` are those of running drivers, by the Device's name. Raises RulesError.
+    """`descriptions` are those of running drivers, by the Device's name. Raises UserError.
 
     `numbers_on` is the node for all numbers, and `default_node` for those that would otherwise have none.
     """
     by_name = {name_of(device): device for device in devices}
     catalog = {name: known(device, (descriptions or {}).get(name)) for name, device in by_name.items()}
     zone = zone_beside(path, stands_in=bool(errors.error_count))
-    try:
-        rule_set, catalog = reader.read(text, _default_name(path), catalog, zone, errors.at(Place(path)))
+    with about_file(path):
+        rule_set, catalog = reader.read(text, path, catalog, zone, errors.at(Place(path)))
         rule_set = replace(rule_set, warnings=tuple(replace(each, file=path) for each in rule_set.warnings))
         program = encode(rule_set, catalog)
         nodes = {name: catalog[name].node for name in rule_set.devices if name not in rule_set.numbers}
@@ -118,8 +108,6 @@ def compile_text(
                 raise TextError(f"the rules use {name}, which is no longer in 'numbers' and would be deleted")
         homes = {name: _home_of(rule_set, name, nodes) or default_node for name in rule_set.numbers}
         numbers = [_number(rule_set, name, by_name.get(name), homes[name], numbers_on) for name in homes]
-    except TextError as error:
-        raise _located(path, error) from None
     has_unplaced = "" in nodes.values()
     nodes |= {name_of(number): spec_of(number).get("nodeName", "") for number in numbers}
     used = {nodes[name] for name in rule_set.devices or rule_set.numbers}
@@ -130,10 +118,10 @@ def compile_text(
 
 
 def render(path: Path, devices: list[Obj], numbers_on: str = "", default_node: str = "") -> list[Obj]:
-    """The objects for a rules file and the manifests of its Devices. Needs no cluster. Raises RulesError."""
+    """The objects for a rules file and the manifests of its Devices. Needs no cluster. Raises UserError."""
     compiled = compile_text(read_file(path), path, devices, None, numbers_on, default_node)
     if problem := unresolved(compiled.rule_set):
-        raise RulesError(problem, file=path)
+        raise UserError(problem, file=path)
     return compiled.objects
 
 

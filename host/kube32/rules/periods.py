@@ -3,10 +3,11 @@
 from collections import defaultdict
 from collections.abc import Iterator
 
+from kube32.console.errors import UserError
 from kube32.rules import format as fmt
 from kube32.rules._sun import Moment, start_of
 from kube32.rules.conditions import DAY_MINUTES, between
-from kube32.rules.model import Condition, RulesError, Term
+from kube32.rules.model import Condition, Term
 
 _WEEK = range(7)
 # Only to put the times of a day in order.
@@ -19,7 +20,7 @@ def has_only_times(condition: Condition) -> bool:
 
 
 def periods(when: Condition, until: Condition) -> Condition:
-    """The condition that is true from each time of `when` to the next time of `until`. Raises RulesError."""
+    """The condition that is true from each time of `when` to the next time of `until`. Raises UserError."""
     ends = list(_occurrences(until))
     days: dict[tuple[Moment, Moment], int] = defaultdict(int)
     for day, start in _occurrences(when):
@@ -28,7 +29,7 @@ def periods(when: Condition, until: Condition) -> Condition:
             key=lambda each: each[0],
         )
         if not length:
-            raise RulesError("'when' and 'until' have the same time, so the rule would not start then")
+            raise UserError("'when' and 'until' have the same time, so the rule would not start then")
         for later, part in _parts(start, end, length):
             days[part] |= 1 << (day + later) % len(_WEEK)
     return tuple((_term(start, end, bits),) for (start, end), bits in days.items())

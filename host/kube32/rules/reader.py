@@ -3,27 +3,30 @@
 import json
 import re
 import zoneinfo
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import replace
+from decimal import Decimal
+from pathlib import Path
 
 import yaml
 
+from kube32.console.errors import UserError
 from kube32.console.findings import FIRST_ERROR, Errors, Place
-from kube32.formats import yaml_io
+from kube32.formats.spelling import quoted, unknown
 from kube32.formats.text_files import TextError
+from kube32.formats.yaml_io import fields
 from kube32.formats.yaml_io.nodes import error_at
-from kube32.formats.yaml_io.scalars import NULL, PREFIX
+from kube32.formats.yaml_io.scalars import NULL
 from kube32.model.names import is_dns_label
 from kube32.model.objects import Obj
-from kube32.rules import _sun, meaning, periods, sequences, traps
+from kube32.rules import _sun, meaning, periods, sequences, traps, zone_database
 from kube32.rules import format as fmt
 from kube32.rules.actions import parse_actions
 from kube32.rules.catalog import Known, _Catalog, known
 from kube32.rules.conditions import NO_EXCLAMATION, parse_condition
-from kube32.rules.model import Action, Condition, Rule, RulesError, RuleSet, nearest, quoted, unknown
+from kube32.rules.model import Action, Condition, Rule, RuleSet
 from kube32.rules.words import Words, duration
-from kube32.rules.zone_database import newest_zone
 
 _FILE_FIELDS = ("name", "timezone", "location", "numbers", "flags", "interlocks", "rules")
 _RULE_FIELDS = (
@@ -50,75 +53,38 @@ _UNIT = re.compile(rb'[^"\\]{1,15}')  # as the driver requires
 _NO_ELSE = (
     "a rule has no 'else'; to undo its action at the end, write 'while' instead of 'when', or add 'until'"
 )
+_HINTS = {"else": _NO_ELSE, "otherwise": _NO_ELSE}
 
 
 @contextmanager
 def _at(node: yaml.Node) -> Iterator[None]:
+    """Gives an error the node's place, unless it has a line."""
     try:
         yield
-    except RulesError as error:
-        raise error_at(node, str(error)) from None
+    except UserError as error:
+        raise error if error.line else error_at(node, error.message) from None
 
 
 def _text(node: yaml.Node, what: str) -> str:
-    """A scalar as it is written, so that `on` and `06:00` stay text."""
-    if not isinstance(node, yaml.ScalarNode) or not node.tag.startswith(PREFIX):
-        raise error_at(node, f"{what} must be text")
-    if not node.value.strip():
-        raise error_at(node, f"{what} is empty")
-    if len(node.value) > _MAX_TEXT:
+    """Without surrounding spaces, and short enough for the stored summary."""
+    if len(text := fields.text(node, what)) > _MAX_TEXT:
         raise error_at(node, f"{what} exceeds {_MAX_TEXT} characters")
-    return str(node.value).strip()
-
-
-def _mapping(
-    node: yaml.Node, what: str, errors: Errors, fields: Collection[str] | None = None
-) -> dict[str, yaml.Node]:
-    if not isinstance(node, yaml.MappingNode):
-        listed = f" with the fields {', '.join(fields)}" if fields else ""
-        raise error_at(node, f"{what} must be a mapping{listed}")
-    found: dict[str, yaml.Node] = {}
-    misspelled: dict[str, yaml.Node] = {}
-    for key, value in node.value:
-        name = _text(key, "a field name")
-        if name == "<<":
-            raise error_at(key, "merge keys (<<) are not supported; repeat the fields")
-        if fields is not None and name not in fields:
-            if node.flow_style and value.tag == NULL:
-                raise error_at(key, f"unexpected {quoted(name)}; inside braces, quote a text that has commas")
-            is_else = name in ("else", "otherwise") and fields is _RULE_FIELDS
-            errors.report(error_at(key, _NO_ELSE if is_else else str(unknown("field", name, fields))))
-            if not is_else and (meant := nearest(name, fields)):
-                misspelled[meant] = value
-        elif name in found:
-            errors.report(error_at(key, f"{quoted(name)} is given twice in {what}"))
-        else:
-            found[name] = value
-    return misspelled | found
-
-
-def _list(node: yaml.Node, what: str, most: int) -> list[yaml.Node]:
-    if not isinstance(node, yaml.SequenceNode):
-        raise error_at(node, f"{what} must be a list")
-    if len(node.value) > most:
-        raise error_at(node.value[most], f"{what} has more than {most} entries")
-    return list(node.value)
+    if not text.strip():
+        raise error_at(node, f"{what} is empty")
+    return text.strip()
 
 
 def _items(node: yaml.Node, what: str) -> list[yaml.Node]:
     """One text, or a list of them."""
-    return _list(node, what, _MAX_ITEMS) if isinstance(node, yaml.SequenceNode) and node.value else [node]
+    is_list = isinstance(node, yaml.SequenceNode) and node.value
+    return fields.sequence(node, what, _MAX_ITEMS) if is_list else [node]
 
 
 def read_zone(node: yaml.Node) -> zoneinfo.ZoneInfo:
     name = _text(node, "timezone")
-    try:
-        if name not in ("localtime", "posixrules"):
-            return newest_zone(name)
-    except (KeyError, ValueError, OSError):
-        pass
-    zones = sorted(zoneinfo.available_timezones() - {"localtime"})
-    raise error_at(node, str(unknown("time zone", name, zones)))
+    if zone := zone_database.zone_named(name):
+        return zone
+    raise error_at(node, str(unknown("time zone", name, zone_database.names())))
 
 
 def _zone_or_stand_in(node: yaml.Node, errors: Errors) -> zoneinfo.ZoneInfo:
@@ -129,23 +95,20 @@ def _zone_or_stand_in(node: yaml.Node, errors: Errors) -> zoneinfo.ZoneInfo:
 
 def _flag(name: str, node: yaml.Node, errors: Errors) -> Obj:
     """The spec of its Device."""
-    fields = {} if node.tag == NULL else _mapping(node, f"the flag {name}", errors, _FLAG_FIELDS)
-    initial = _text(fields["initial"], "initial").lower() if "initial" in fields else "off"
-    if initial not in ("on", "off", "true", "false"):
-        raise error_at(fields["initial"], "initial must be on or off")
-    placement = {"nodeName": _text(fields["node"], "node")} if "node" in fields else {}
-    return {
-        "driver": "flag",
-        **placement,
-        "config": {"initial": "on" if initial in ("on", "true") else "off"},
-    }
+    what = f"the flag {name}"
+    given = {} if fields.is_null(node) else fields.mapping(node, what, _FLAG_FIELDS, errors=errors)
+    is_on = "initial" in given and fields.boolean_in(given["initial"])
+    if is_on is None:
+        raise error_at(given["initial"], "initial must be on or off")
+    placement = {"nodeName": _text(given["node"], "node")} if "node" in given else {}
+    return {"driver": "flag", **placement, "config": {"initial": "on" if is_on else "off"}}
 
 
-def own_devices(fields: Mapping[str, yaml.Node], errors: Errors = FIRST_ERROR) -> dict[str, Obj]:
+def own_devices(given: Mapping[str, yaml.Node], errors: Errors = FIRST_ERROR) -> dict[str, Obj]:
     """The specs of the file's numbers and flags. Flags may be a list of names."""
     found: dict[str, Obj] = {}
     for key, spec_of in (("numbers", _number), ("flags", _flag)):
-        if (node := fields.get(key)) is None:
+        if (node := given.get(key)) is None:
             continue
         entries: list[tuple[str, yaml.Node]]
         if key == "flags" and isinstance(node, yaml.SequenceNode):
@@ -153,7 +116,7 @@ def own_devices(fields: Mapping[str, yaml.Node], errors: Errors = FIRST_ERROR) -
                 (_text(item, "a flag"), yaml.ScalarNode(NULL, "", item.start_mark)) for item in node.value
             ]
         else:
-            entries = [*_mapping(node, f"'{key}'", errors).items()]
+            entries = [*fields.mapping(node, f"'{key}'", errors=errors).items()]
         for name, entry in entries:
             if not is_dns_label(name) or not name[0].isalpha():
                 raise error_at(
@@ -171,38 +134,39 @@ def own_devices(fields: Mapping[str, yaml.Node], errors: Errors = FIRST_ERROR) -
 
 def _number(name: str, node: yaml.Node, errors: Errors) -> Obj:
     """The spec of its Device."""
-    fields = _mapping(node, f"the number {name}", errors, _NUMBER_FIELDS)
+    given = fields.mapping(node, f"the number {name}", _NUMBER_FIELDS, errors=errors)
     config: Obj = {"min": 0, "max": 100}
-    for key in [key for key in _NUMBER_FIELDS[:4] if key in fields]:
-        with _at(fields[key]):
-            words = Words(_text(fields[key], key), {})
+    for key in [key for key in _NUMBER_FIELDS[:4] if key in given]:
+        with _at(given[key]):
+            number = fields.number_in(given[key])
+            words = Words(_text(given[key], key) if number is None else f"{Decimal(str(number)):f}", {})
             value = words.number()
             words.end()
             if abs(value) > _MAX_NUMBER * 1000:
-                raise RulesError(f"{key} must be from -{_MAX_NUMBER} to {_MAX_NUMBER}")
+                raise UserError(f"{key} must be from -{_MAX_NUMBER} to {_MAX_NUMBER}")
         config[key] = value / 1000 if value % 1000 else value // 1000
     least, most = config["min"], config["max"]
     if least >= most:
         raise error_at(node, f"min ({least}) must be less than max ({most})")
     if not 0 < config.get("step", 1) <= round(most - least, 3):
-        raise error_at(fields.get("step", node), "step must be above 0, and at most max minus min")
+        raise error_at(given.get("step", node), "step must be above 0, and at most max minus min")
     if not least <= config.get("initial", least) <= most:
-        raise error_at(fields["initial"], f"initial must be from {least} to {most}")
-    if "unit" in fields:
-        config["unit"] = _text(fields["unit"], "unit")
+        raise error_at(given["initial"], f"initial must be from {least} to {most}")
+    if "unit" in given:
+        config["unit"] = _text(given["unit"], "unit")
         if not config["unit"].isprintable() or not _UNIT.fullmatch(config["unit"].encode()):
-            raise error_at(fields["unit"], "a unit has up to 15 bytes, and no quote or backslash")
-    placement = {"nodeName": _text(fields["node"], "node")} if "node" in fields else {}
+            raise error_at(given["unit"], "a unit has up to 15 bytes, and no quote or backslash")
+    placement = {"nodeName": _text(given["node"], "node")} if "node" in given else {}
     return {"driver": "number", **placement, "config": config}
 
 
 def _interlock(node: yaml.Node, devices: Mapping[str, Known]) -> tuple[str, ...]:
     names: list[str] = []
-    for item in _list(node, "an interlock, such as [lawn, beds],", fmt.MAX_DEVICES_LARGE):
+    for item in fields.sequence(node, "an interlock", fmt.MAX_DEVICES_LARGE, "[lawn, beds]"):
         with _at(item):
             for output in Words("", devices)._outputs(_text(item, "a Device's name")):
                 if output.name in names:
-                    raise RulesError(f"{output.name} is listed twice")
+                    raise UserError(f"{output.name} is listed twice")
                 names.append(output.name)
     if len(names) < 2 and not any(name.endswith(".all") for name in names):
         raise error_at(node, "an interlock needs at least two Devices")
@@ -220,14 +184,14 @@ class _RuleReader:
     ) -> None:
         self._node, self._devices, self._set, self._file = node, devices, rule_set, text
         self._errors = errors
-        self._fields = _mapping(node, "a rule", errors, _RULE_FIELDS)
+        self._fields = fields.mapping(node, "a rule", _RULE_FIELDS, _HINTS, errors=errors)
         self._holds = "until" in self._fields or "while" in self._fields
         self._has_changes = False
 
     def read(self) -> Rule:
-        fields = self._fields
+        given = self._fields
         self._check_fields()
-        trigger = "when" if "when" in fields else "while"
+        trigger = "when" if "when" in given else "while"
         period_ms = self._period()
         when = () if period_ms else self._condition(trigger)
         actions = self._actions()
@@ -243,12 +207,12 @@ class _RuleReader:
         if is_delayed or flags & (fmt.RULE_HOLDS | fmt.RULE_REPEATS | fmt.RULE_SETS_STATE):
             flags |= fmt.RULE_FIRES_AT_START
         source: Obj = {"line": self._node.start_mark.line + 1}
-        for key, node in fields.items():
+        for key, node in given.items():
             joint = ", " if key == "then" else " and "
             source[key] = " ".join(joint.join(_text(item, key) for item in _items(node, key)).split())
         until, condition = self._condition("until"), self._condition("if")
         if periods.has_only_times(when) and periods.has_only_times(until):
-            with _at(fields["until"]):
+            with _at(given["until"]):
                 when, until = periods.periods(when, until), ()
         name, override_ms, retrigger = self._name(), self._override(actions), self._retrigger()
         return Rule(name, source, flags, when, until, condition, for_ms, actions, override_ms, retrigger)
@@ -269,14 +233,14 @@ class _RuleReader:
             self._actions()
 
     def _check_fields(self) -> None:
-        fields = self._fields
+        given = self._fields
         for key in ("when", "while", "until", "if"):  # YAML takes a leading '!' for a tag, and drops it
-            if key in fields and self._file.startswith("!", fields[key].start_mark.index):
-                raise error_at(fields[key], NO_EXCLAMATION)
-        may_lack_trigger = "name" in fields and not fields.keys() & {"until", "for"}
-        if "then" not in fields or not (fields.keys() & {"when", "while"} or may_lack_trigger):
+            if key in given and self._file.startswith("!", given[key].start_mark.index):
+                raise error_at(given[key], NO_EXCLAMATION)
+        may_lack_trigger = "name" in given and not given.keys() & {"until", "for"}
+        if "then" not in given or not (given.keys() & {"when", "while"} or may_lack_trigger):
             raise error_at(self._node, sequences.NO_TRIGGER)
-        if "while" in fields and (other := fields.get("when") or fields.get("until")):
+        if "while" in given and (other := given.get("when") or given.get("until")):
             raise error_at(other, "'while' replaces both 'when' and 'until'")
 
     def _name(self) -> str:
@@ -304,15 +268,11 @@ class _RuleReader:
             return duration(_text(node, "'override'"))
 
     def _is_manual(self, actions: tuple[Action, ...]) -> bool:
-        if (node := self._fields.get("manual")) is None:
+        if (node := self._fields.get("manual")) is None or not fields.flag(node, "manual", False):
             return False
         with _at(node):
-            if (word := _text(node, "manual").lower()) == "false":
-                return False
-            if word != "true":
-                raise RulesError("manual must be true or false")
             if self._holds or "override" in self._fields:
-                raise RulesError(
+                raise UserError(
                     "a manual rule takes no 'until', 'while' or 'override'; give the other rules the 'override'"
                 )
             self._check_control("manual", actions)
@@ -322,10 +282,10 @@ class _RuleReader:
         """A driver that is not running yet is checked when it is."""
         outputs = [self._devices[action.device] for action in actions if action.kind <= fmt.DO_TOGGLE]
         if not outputs:
-            raise RulesError(f"'{key}' needs an action on, off or toggle; nothing overrides a block")
+            raise UserError(f"'{key}' needs an action on, off or toggle; nothing overrides a block")
         for output in outputs:
             if not output.has_control and output.actions is not None:
-                raise RulesError(
+                raise UserError(
                     f"the driver of {output.name} cannot tell manual commands from those of rules; "
                     + output.upgrade_advice
                 )
@@ -340,11 +300,11 @@ class _RuleReader:
                 return 0
             period_ms = words.duration()
             if words.next or self._holds or "for" in self._fields:
-                raise RulesError(
+                raise UserError(
                     "'every' takes only a duration, and no 'for' or 'until'; put conditions in 'if'"
                 )
             if period_ms < _LEAST_PERIOD_MS:
-                raise RulesError(f"the period must be at least {_LEAST_PERIOD_MS}ms")
+                raise UserError(f"the period must be at least {_LEAST_PERIOD_MS}ms")
             return period_ms
 
     def _condition(self, key: str) -> Condition:
@@ -355,17 +315,17 @@ class _RuleReader:
             condition = parse_condition(words)
             self._has_changes |= words.has_changes
             if words.has_changes and (key != "when" or self._holds or "for" in self._fields):
-                raise RulesError("'changes' is only a moment; use it in 'when', without 'for' or 'until'")
+                raise UserError("'changes' is only a moment; use it in 'when', without 'for' or 'until'")
             if words.has_changes and len(condition) > _MAX_CHANGE_ALTERNATIVES:
-                raise RulesError(
+                raise UserError(
                     f"a rule can follow {_MAX_CHANGE_ALTERNATIVES // 2} changes; add another rule"
                 )
             ops = {term.op for terms in condition for term in terms}
             if fmt.OP_AT in ops and key in ("if", "while"):
-                raise RulesError(f"'at' is only a moment; in '{key}', write 'between 06:00 and 07:00'")
+                raise UserError(f"'at' is only a moment; in '{key}', write 'between 06:00 and 07:00'")
             self._check_zone_and_location(node, condition)
             if any(sum(term.op == fmt.OP_AT for term in terms) > 1 for terms in condition):
-                raise RulesError("two times are never reached at once; join them with 'or'")
+                raise UserError("two times are never reached at once; join them with 'or'")
             return condition
 
     def _check_zone_and_location(self, node: yaml.Node, condition: Condition) -> None:
@@ -377,14 +337,14 @@ class _RuleReader:
         for problem in problems[:-1]:
             self._errors.report(error_at(node, problem))
         if problems:
-            raise RulesError(problems[-1])
+            raise UserError(problems[-1])
 
     def _delay(self, when: Condition) -> int:
         if (node := self._fields.get("for")) is None:
             return 0
         with _at(node):
             if any(term.op == fmt.OP_AT for terms in when for term in terms):
-                raise RulesError(
+                raise UserError(
                     "'for' is how long 'when' must hold; to limit an action, write 'valve on for 5m'"
                 )
             return duration(_text(node, "'for'"))
@@ -392,8 +352,7 @@ class _RuleReader:
     def _failsafe(self) -> int:
         if (node := self._fields.get("failsafe")) is None:
             return 0
-        word = _text(node, "failsafe")
-        word = {"true": "on", "false": "off"}.get(word, word)  # as other YAML tools write them
+        word = {True: "on", False: "off", None: _text(node, "failsafe")}[fields.boolean_in(node)]
         if word not in _FAILSAFES:
             raise error_at(node, str(unknown("failsafe", word, _FAILSAFES)))
         if not self._holds:
@@ -408,11 +367,11 @@ class _RuleReader:
                     if self._holds:
                         self._check_held(action, actions)
                     elif action.kind == fmt.DO_BLOCK:
-                        raise RulesError("a block lasts as long as a condition; use 'while', or add 'until'")
+                        raise UserError("a block lasts as long as a condition; use 'while', or add 'until'")
                     self._check_interlocks(action, actions)
                     actions.append(action)
                     if len(actions) >= fmt.NONE:
-                        raise RulesError(f"the rule exceeds {fmt.MAX_PROGRAM_BYTES} bytes when compiled")
+                        raise UserError(f"the rule exceeds {fmt.MAX_PROGRAM_BYTES} bytes when compiled")
         if actions[-1].kind == fmt.DO_WAIT and not self._fields.keys() & {"name", "retrigger"}:
             raise error_at(item, sequences.useless_wait(""))
         return tuple(actions)
@@ -420,19 +379,19 @@ class _RuleReader:
     def _check_held(self, action: Action, earlier: list[Action]) -> None:
         kinds = {each.kind for each in (*earlier, action) if each.device == action.device}
         if fmt.DO_ON in kinds and kinds & {fmt.DO_BLOCK, fmt.DO_OFF}:
-            raise RulesError(f"the rule both blocks {action.device} and turns it on")
+            raise UserError(f"the rule both blocks {action.device} and turns it on")
         if action.kind == fmt.DO_BLOCK:
             return
         if action.kind == fmt.DO_STOP:
-            raise RulesError("'stop' is only a moment; use it in a rule with 'when' and without 'until'")
+            raise UserError("'stop' is only a moment; use it in a rule with 'when' and without 'until'")
         if action.kind not in (fmt.DO_ON, fmt.DO_OFF):
             text = quoted(f"{action.device} {action.text}".strip())
-            raise RulesError(
+            raise UserError(
                 f"{text} cannot be undone; with 'until' or 'while', use on, off, block or a brightness"
             )
         is_renewed = action.kind == fmt.DO_ON and not action.value
         if is_renewed and self._devices[action.device].setting("max-on-s", 60) < _LEAST_LEASE_S:
-            raise RulesError(f"{action.device} cannot be held on: its max-on-s is below {_LEAST_LEASE_S}")
+            raise UserError(f"{action.device} cannot be held on: its max-on-s is below {_LEAST_LEASE_S}")
 
     def _check_interlocks(self, action: Action, earlier: list[Action]) -> None:
         for other in reversed(earlier):
@@ -440,7 +399,7 @@ class _RuleReader:
                 return
             pair = {action.device, other.device}
             if other.kind == fmt.DO_ON and len(pair) == 2 and any(pair <= {*g} for g in self._set.interlocks):
-                raise RulesError(
+                raise UserError(
                     f"{other.device} and {action.device} are interlocked; put a 'wait' between them"
                 )
 
@@ -458,9 +417,9 @@ class _RuleReader:
 
 def _rule_names(nodes: list[yaml.Node]) -> tuple[str, ...]:
     """A rule may name a later one. Mistakes are reported when each rule is read."""
-    fields = [field for node in nodes if isinstance(node, yaml.MappingNode) for field in node.value]
-    names = [value for key, value in fields if key.value == "name" and isinstance(value, yaml.ScalarNode)]
-    return tuple(dict.fromkeys(filter(None, (node.value.strip() for node in names))))
+    names = [fields.child(node, "name") for node in nodes]
+    written = (name.value.strip() for name in names if isinstance(name, yaml.ScalarNode))
+    return tuple(dict.fromkeys(filter(None, written)))
 
 
 def _rules(
@@ -478,49 +437,51 @@ def _rules(
     return found
 
 
-def _fields_and_name(text: str, name: str, errors: Errors) -> tuple[dict[str, yaml.Node], str]:
-    if (root := yaml_io.compose(text)) is None:
+def _fields_and_name(text: str, file: Path, errors: Errors) -> tuple[dict[str, yaml.Node], str]:
+    if (root := fields.only(fields.documents(text, file))) is None:
         raise TextError("the file is empty; it needs a list 'rules'")
-    fields = _mapping(root, "the file", errors, _FILE_FIELDS)
-    if not fields.keys() & {"rules", "interlocks", "numbers", "flags"}:
+    given = fields.mapping(root, file.name, _FILE_FIELDS, errors=errors)
+    if not given.keys() & {"rules", "interlocks", "numbers", "flags"}:
         raise error_at(root, "the file needs a list 'rules'")
-    if "name" in fields:
-        name = _text(fields["name"], "name")
+    default = "".join(c if c.isascii() and c.isalnum() else "-" for c in file.stem.lower()).strip("-")
+    name = _text(given["name"], "name") if "name" in given else default
     if not is_dns_label(name) or len(name) > _MAX_NAME:
         raise error_at(
-            fields.get("name", root),
+            given.get("name", root),
             f"{quoted(name)} is not a valid name: set 'name' to at most {_MAX_NAME} lowercase letters, digits and '-'",
         )
-    return fields, name
+    return given, name
 
 
-def name_of(text: str, default: str) -> str:
+def name_of(text: str, file: Path) -> str:
     """The name of a file's rules. Raises TextError."""
-    return _fields_and_name(text, default, FIRST_ERROR)[1]
+    return _fields_and_name(text, file, FIRST_ERROR)[1]
 
 
 def read(
     text: str,
-    name: str,
+    file: Path,
     devices: Mapping[str, Known],
     zone: zoneinfo.ZoneInfo | None = None,
     errors: Errors = FIRST_ERROR,
 ) -> tuple[RuleSet, dict[str, Known]]:
-    """Returns the rules, and the Devices with the file's own. `name` and `zone` are defaults. Raises TextError."""
-    fields, name = _fields_and_name(text, name, errors)
-    zone = _zone_or_stand_in(fields["timezone"], errors) if "timezone" in fields else zone
-    location = _sun.location_in(fields["location"]) if "location" in fields else None
+    """Returns the rules, and the Devices with the file's own. `zone` is the default. Raises TextError."""
+    given, name = _fields_and_name(text, file, errors)
+    zone = _zone_or_stand_in(given["timezone"], errors) if "timezone" in given else zone
+    location = _sun.location_in(given["location"]) if "location" in given else None
     rule_set, devices = RuleSet(name, zone, location=location), _Catalog(devices)
-    for key, spec in own_devices(fields, errors).items():
+    for key, spec in own_devices(given, errors).items():
         rule_set.numbers[key] = spec
         devices[key] = known({"metadata": {"name": key}, "spec": spec})
-    groups = _list(fields["interlocks"], "'interlocks'", _MAX_INTERLOCKS) if "interlocks" in fields else []
+    groups = (
+        fields.sequence(given["interlocks"], "'interlocks'", _MAX_INTERLOCKS) if "interlocks" in given else []
+    )
     earlier_errors, interlocks = errors.error_count, []
     for group in groups:
         with errors.tolerated():
             interlocks.append(_interlock(group, devices))
     rule_set = replace(rule_set, interlocks=tuple(interlocks))
-    nodes = _list(fields["rules"], "'rules'", fmt.MAX_RULES) if "rules" in fields else []
+    nodes = fields.sequence(given["rules"], "'rules'", fmt.MAX_RULES) if "rules" in given else []
     devices.rule_names = _rule_names(nodes)
     written = _rules(nodes, devices, rule_set, text, errors)
     if errors.error_count == earlier_errors:  # a faulty rule may turn an output on
@@ -533,7 +494,7 @@ def read(
         for each in traps.in_rule(rule, written, devices)
     ]
     if mismatch := _sun.mismatch(zone, location):
-        warnings.append(Place(line=fields["location"].start_mark.line + 1).warning(mismatch))
+        warnings.append(Place(line=given["location"].start_mark.line + 1).warning(mismatch))
     rules = tuple(meaning.resolved(rule, devices) for rule in written)
     for rule in rules:
         if rule.override_ms and all(action.kind == fmt.DO_BLOCK for action in rule.actions):

@@ -2,9 +2,11 @@
 
 from collections.abc import Iterator, Sequence
 
+from kube32.console.errors import UserError
+from kube32.formats.spelling import quoted, unknown
 from kube32.rules import format as fmt
 from kube32.rules.catalog import _Catalog
-from kube32.rules.model import Action, Reading, Rule, RulesError, quoted, unknown
+from kube32.rules.model import Action, Reading, Rule
 from kube32.rules.words import Words
 
 NO_TRIGGER = "a rule needs 'when' or 'while', and 'then'"
@@ -34,9 +36,9 @@ def _known_name(word: str, words: Words) -> str:
     if name in names:
         return name
     if longer := [each for each in names if each.startswith(f"{name} ")]:
-        raise RulesError(f"put a name with spaces in quotes, as in {_as_word(longer[0])}")
+        raise UserError(f"put a name with spaces in quotes, as in {_as_word(longer[0])}")
     if not names:
-        raise RulesError(f"no rule is called {quoted(name)}; give the sequence a 'name'")
+        raise UserError(f"no rule is called {quoted(name)}; give the sequence a 'name'")
     raise unknown("sequence", name, names)
 
 
@@ -53,13 +55,13 @@ def follows_stop(words: Words) -> bool:
 
 
 def stop_action(words: Words) -> Action:
-    """Reads the name after `stop`. Raises RulesError."""
+    """Reads the name after `stop`. Raises UserError."""
     name = _known_name(words.take("the name of a sequence"), words)
     return Action(fmt.DO_STOP, "", f"stop {name}", name)
 
 
 def running_reading(word: str, words: Words) -> Reading | None:
-    """The reading, if `word` begins NAME.running for a rule. Raises RulesError."""
+    """The reading, if `word` begins NAME.running for a rule. Raises UserError."""
     if word[0] in _QUOTES and words.accept(f".{_RUNNING}"):
         return Reading("", _known_name(word, words), fmt.READING_RUNNING)
     name, _, key = word.partition(".")
@@ -67,7 +69,7 @@ def running_reading(word: str, words: Words) -> Reading | None:
         return None
     if (device := words.devices.get(name)) is None:
         if key != _RUNNING:
-            raise RulesError(f"{name} is a rule, not a Device; write '{name}.{_RUNNING}'")
+            raise UserError(f"{name} is a rule, not a Device; write '{name}.{_RUNNING}'")
     elif key != _RUNNING or device.readings is None or key in device.readings:
         return None
     return Reading("", name, fmt.READING_RUNNING)

@@ -4,11 +4,12 @@ import re
 from collections.abc import Mapping
 from decimal import Decimal
 
+from kube32.console.errors import UserError
 from kube32.formats.duration import duration_ms
+from kube32.formats.spelling import nearest, quoted, unknown
 from kube32.model import outputs
 from kube32.rules import format as fmt
 from kube32.rules.catalog import Known
-from kube32.rules.model import RulesError, nearest, quoted, unknown
 
 # A hyphen inside a word belongs to it, as in `back-door`, so a minus sign needs a space before it.
 _WORD = re.compile(
@@ -21,7 +22,7 @@ WEEK_MS = 7 * 86_400_000
 
 
 class Words:
-    """A cursor over the words of a text. Its methods raise RulesError."""
+    """A cursor over the words of a text. Its methods raise UserError."""
 
     def __init__(self, text: str, devices: Mapping[str, Known]) -> None:
         self._text = text
@@ -39,7 +40,7 @@ class Words:
     def take(self, what: str) -> str:
         """The next word, which `what` describes."""
         if not self._words:
-            raise RulesError(f"expected {what}" + (f" after {quoted(self._last)}" if self._last else ""))
+            raise UserError(f"expected {what}" + (f" after {quoted(self._last)}" if self._last else ""))
         self._last = self._words.pop()[0]
         return self._last
 
@@ -60,15 +61,15 @@ class Words:
         if self.next:
             raise unknown("word", self.next, alternatives) if alternatives else self.surplus()
 
-    def surplus(self) -> RulesError:
+    def surplus(self) -> UserError:
         """The error for a word that cannot come here."""
-        return RulesError(f"unexpected {quoted(self.next)} after {quoted(self._last)}")
+        return UserError(f"unexpected {quoted(self.next)} after {quoted(self._last)}")
 
     def device(self, name: str, *keywords: str) -> Known:
         """The Device with this name. `keywords` could have come here instead."""
         if name not in self.devices:
             if not self.devices:
-                raise RulesError(f"unknown Device {quoted(name)}; there are no Devices: apply them first")
+                raise UserError(f"unknown Device {quoted(name)}; there are no Devices: apply them first")
             words = [*self.devices, *keywords]
             raise unknown("Device", name, self.devices if nearest(name, words) is None else words)
         return self.devices[name]
@@ -80,13 +81,13 @@ class Words:
         names = [*[outputs.MAIN] * device.takes("set", "on"), *filter(_OUTPUT.fullmatch, device.outputs)]
         if not dot and not (output := device._main_output):
             example = f"; name an output, as in {name}.{names[0]} or {name}.all" if names else ""
-            raise RulesError(f"{name} is not a switch or light{example}")
+            raise UserError(f"{name} is not a switch or light{example}")
         if output in names or (device.actions is None and _OUTPUT.fullmatch(output)):
             return [device._output(output)]
         if output == outputs.ALL and names:
             return [device._output(each) for each in names]
         if output in outputs.further(device.entities) and not device.is_built_in:
-            raise RulesError(
+            raise UserError(
                 f"the driver of {name} does not make {output} an output; {device.upgrade_advice}, "
                 "and in C list it in OUTPUT_ENTITIES"
             )
@@ -108,24 +109,24 @@ def is_number(word: str) -> bool:
 
 
 def thousandths(word: str) -> int:
-    """Reads a number without a sign. Raises RulesError."""
+    """Reads a number without a sign. Raises UserError."""
     if not is_number(word):
-        raise RulesError(f"{quoted(word)} is not a number such as 21.5")
+        raise UserError(f"{quoted(word)} is not a number such as 21.5")
     if len(word.partition(".")[2].rstrip("0")) > 3:
-        raise RulesError(f"{quoted(word)} has more than three decimals")
+        raise UserError(f"{quoted(word)} has more than three decimals")
     return in_range(int(min(Decimal(word), Decimal(_LARGEST + 1)) * 1000))
 
 
 def in_range(value: int) -> int:
-    """Returns thousandths that the compiled form can hold. Raises RulesError."""
+    """Returns thousandths that the compiled form can hold. Raises UserError."""
     if abs(value) > _LARGEST * 1000:
-        raise RulesError(f"a number must be from -{_LARGEST} to {_LARGEST}")
+        raise UserError(f"a number must be from -{_LARGEST} to {_LARGEST}")
     return value
 
 
 def duration(word: str) -> int:
-    """Reads a duration, in milliseconds. Raises RulesError."""
+    """Reads a duration, in milliseconds. Raises UserError."""
     milliseconds = duration_ms(word)
     if not milliseconds or milliseconds > WEEK_MS:
-        raise RulesError(f"{quoted(word)} is not a duration from 1ms to 168h, such as 500ms, 5m or 1h30m")
+        raise UserError(f"{quoted(word)} is not a duration from 1ms to 168h, such as 500ms, 5m or 1h30m")
     return milliseconds

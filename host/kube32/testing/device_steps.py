@@ -9,12 +9,12 @@ from typing import Any
 
 import yaml
 
+from kube32.console.errors import UserError
 from kube32.formats.duration import duration_ms
 from kube32.formats.yaml_io import fields
 from kube32.formats.yaml_io.nodes import error_at
 from kube32.model.objects import Obj
 from kube32.rules import commands
-from kube32.rules.model import RulesError
 
 _OPERATORS: dict[str, Callable[[Any, Any], bool]] = {
     "==": operator.eq,
@@ -77,7 +77,7 @@ def read_click(node: yaml.Node, _: Path) -> tuple[str, Click]:
 def _is_command(words: list[str]) -> bool:
     try:
         command = commands.parse(words)
-    except RulesError:
+    except UserError:
         return False
     return all(duration_ms(each) for each in (command.duration, command.fade) if each)
 
@@ -87,7 +87,7 @@ def read_operate(node: yaml.Node, _: Path) -> tuple[str, Operate]:
     written = fields.text(node, "device")
     try:
         words = commands.split(written)
-    except RulesError as error:
+    except UserError as error:
         raise error_at(node, str(error)) from None
     if len(words) < 2 or not _is_command(words[1:]):
         raise error_at(node, 'device takes a name and an action, such as "valve on for 5s" or "setpoint 21"')

@@ -11,6 +11,7 @@ from kube32.operations.board.actions import read_part
 from kube32.project import device_file, secrets, socket_settings
 from kube32.project.files import files_of
 from kube32.project.page import settings as page_settings
+from kube32.rules import objects
 from kube32.testing import plan
 
 
@@ -62,11 +63,16 @@ def pulses(file):
     return int(plan.read(file).steps[0].title.split()[2])
 
 
+def maximum(file):
+    return objects.compile_text(objects.read_file(file), file, []).numbers[0]["spec"]["config"]["max"]
+
+
 AIR = "devices:\n  air:\n    driver: sht3x\n"
 WITH_FIELDS = {
     "setting": Kind("devices.yaml", "name: shed\n", 0, "sockets", 12, sockets),
     "page": Kind("devices.yaml", "page:\n  public: true\n", 2, "port", 30100, page_port),
     "device": Kind("devices.yaml", AIR, 4, "intervalMs", 2000, interval, has_schema=True),
+    "rules": Kind("rules.yaml", "numbers:\n  level:\n    min: 0\n", 4, "max", 12, maximum),
     "test": Kind("test.yaml", "steps: [restart]\n", 0, "timeout", 12, lambda file: plan.read(file).timeout_s),
     "step": Kind("test.yaml", "steps:\n- pulse:\n    pin: 4\n", 4, "count", 12, pulses),
     "part": Kind(

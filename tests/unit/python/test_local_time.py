@@ -10,10 +10,10 @@ from tests.unit.python.project_rig import App, project
 from kube32.console.errors import UserError
 from kube32.operations.rules.log import _zone
 from kube32.project.program import use_default_objects
-from kube32.rules.zone_database import newest_zone
+from kube32.rules.zone_database import zone_named
 from kube32.rules.zones import hex_table_of
 
-DENVER = newest_zone("America/Denver")
+DENVER = zone_named("America/Denver")
 MAIN = "import kube32, time\nprint(time.strftime('%H:%M'), time.localtime()[3], time.gmtime()[3])"
 RULES = {"rules.yaml": f"timezone: {DENVER}\nflags: [away]"}
 DISPLAY = "devices: {oled: {driver: ssd1306, config: {line1: '{time}'}}}"
@@ -21,7 +21,7 @@ DISPLAY = "devices: {oled: {driver: ssd1306, config: {line1: '{time}'}}}"
 
 @pytest.mark.parametrize("name", ["America/Denver", "Africa/Casablanca", "Australia/Lord_Howe", "Asia/Tokyo"])
 def test_python_agrees_with_zoneinfo(tmp_path, name):
-    zone = newest_zone(name)
+    zone = zone_named(name)
     seconds = [1805014799, 1805014800, *random.Random(1).sample(range(1704067200, 2840000000), 60)]
     moments = [datetime.fromtimestamp(each, zone).timetuple()[:8] for each in seconds]
     edges = [(2027, *day, hour, 30, 0) for day in ((3, 14), (11, 7), (4, 4), (10, 3)) for hour in range(4)]
@@ -73,7 +73,7 @@ def test_strftime_prints_the_offset_and_the_abbreviation(tmp_path, name):
     seconds, pattern = [1798761600, 1814400000, 2500000000], "%H:%M%z %Z %%z"
     main = f"import time\nfor each in {seconds}: print(time.strftime({pattern!r}, time.localtime(each)))"
     app = App(project(tmp_path / "app", main, name and f"timezone: {name}"), tmp_path)
-    zone = newest_zone(name or "UTC")
+    zone = zone_named(name or "UTC")
     assert app.log == [datetime.fromtimestamp(each, zone).strftime(pattern) for each in seconds]
 
 

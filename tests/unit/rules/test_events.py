@@ -6,7 +6,7 @@ import pytest
 from tests.unit.rules.rig import DEVICES, Rig, compiled, device
 from tests.unit.rules.site import Site
 
-from kube32.rules import RulesError
+from kube32.console.errors import UserError
 
 
 def rules(*entries, head=""):
@@ -194,5 +194,5 @@ def test_rules_read_and_set_entities():
     ],
 )
 def test_mistakes(rule, message):
-    with pytest.raises(RulesError, match=message):
+    with pytest.raises(UserError, match=message):
         compiled(rules(rule), descriptions={"fan": DRYER})

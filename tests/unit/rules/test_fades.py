@@ -8,8 +8,8 @@ from tests.unit.rules.rig import Rig, compiled
 from tests.unit.rules.sequences import rules, stop
 from tests.unit.rules.site import Site
 
+from kube32.console.errors import UserError
 from kube32.console.findings import Severity
-from kube32.rules import RulesError
 
 
 def near(*levels):
@@ -112,5 +112,5 @@ def test_a_driver_without_fades_gets_a_note():
     ],
 )
 def test_a_mistake_is_named(action, problem):
-    with pytest.raises(RulesError, match=f"rules.yaml:2: .*{problem}"):
+    with pytest.raises(UserError, match=f"rules.yaml:2: .*{problem}"):
         compiled(rules(f"when: door.open, then: {action}"))

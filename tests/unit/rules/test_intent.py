@@ -5,7 +5,7 @@ from tests.unit.rules.rig import STARTING, Rig, compiled
 from tests.unit.rules.sequences import CYCLE, changes_of, running, stop
 from tests.unit.rules.site import Site
 
-from kube32.rules import RulesError
+from kube32.console.errors import UserError
 
 MONDAY = "2026-06-01T{}+02:00"
 BLOCK = "while: door.open, then: block relay"
@@ -22,13 +22,13 @@ def rules(*entries):
 @pytest.mark.parametrize("condition", ["while: door.open", "when: door.open, until: pir.detected"])
 def test_a_held_off_is_refused_where_no_rule_turns_the_output_on(condition):
     with pytest.raises(
-        RulesError, match=r":5: .*write 'block heater', or invert the condition .* 'heater on'"
+        UserError, match=r":5: .*write 'block heater', or invert the condition .* 'heater on'"
     ):
         compiled(rules(f"{condition}, then: heater off"))
 
 
 def test_a_rule_cannot_hold_an_output_both_on_and_off():
-    with pytest.raises(RulesError, match="both blocks heater and turns it on"):
+    with pytest.raises(UserError, match="both blocks heater and turns it on"):
         compiled(rules("while: door.open, then: [heater on, heater off]"))
 
 
@@ -319,5 +319,5 @@ def test_at_with_until_at_is_a_period(when, until, inside, outside):
 
 
 def test_a_period_that_never_begins_is_refused():
-    with pytest.raises(RulesError, match=":5: 'when' and 'until' have the same time"):
+    with pytest.raises(UserError, match=":5: 'when' and 'until' have the same time"):
         compiled(rules("when: at 06:00, until: at 06:00, then: relay on"))

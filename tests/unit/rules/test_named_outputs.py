@@ -13,11 +13,12 @@ from tests.devices.drivers import DIMMERS, FANS, GARDEN, dimmer_levels
 from tests.devices.rig import Board
 from tests.unit.rules.rig import DEVICES, ENGINE, Fake, Rig, compiled, device
 
+from kube32.console.errors import UserError
 from kube32.contract import NAMES
 from kube32.deploy.entity_checks import unguarded
 from kube32.formats import yaml_io
 from kube32.operations.device_actions import action_of
-from kube32.rules import RulesError, objects
+from kube32.rules import objects
 from kube32.testing.device_steps import read_operate
 
 SET = {"action": "set"}
@@ -144,7 +145,7 @@ def test_a_rule_sends_what_the_command_line_and_a_test_send(command):
 
 
 def test_a_quote_must_be_closed():
-    with pytest.raises(RulesError, match="must end with its closing quote"):
+    with pytest.raises(UserError, match="must end with its closing quote"):
         with_garden('rules: [{when: door.open, then: garden set lawn="o n}]')
 
 
@@ -169,7 +170,7 @@ def test_warnings(rule, start):
 
 def test_a_bare_block_is_refused_beside_a_main_output_and_covers_all_without_one():
     text = "rules: [{while: door.open, then: block garden}]"
-    with pytest.raises(RulesError, match=r"leave out garden.lawn, .*'block garden.all', .*'block garden.on'"):
+    with pytest.raises(UserError, match=r"leave out garden.lawn, .*'block garden.all', .*'block garden.on'"):
         with_garden(text)
     valves = DESCRIPTION | {"actions": {"set": {"lawn": "bool", "beds": "bool", "for_s": "s"}}}
     assert compiled(text, [*DEVICES, OWN], {"garden": valves}).summary["data"]["guards"] == (
@@ -203,7 +204,7 @@ def test_the_summary_comes_first_and_names_the_guards():
     ],
 )
 def test_errors(action, error):
-    with pytest.raises(RulesError, match=error):
+    with pytest.raises(UserError, match=error):
         with_garden(f"rules: [{{when: door.open, then: {action}}}]")
 
 
@@ -220,7 +221,7 @@ def test_deploy_advises_a_rule_for_a_climate_whose_sensor_may_fail():
 
 def test_all_is_not_rendered_without_the_running_driver(tmp_path):
     (file := tmp_path / "rules.yaml").write_text("rules: [{while: door.open, then: block garden.all}]")
-    with pytest.raises(RulesError, match="name each of them"):
+    with pytest.raises(UserError, match="name each of them"):
         objects.render(file, [*DEVICES, OWN])
 
 

@@ -13,10 +13,11 @@ from tests.unit.hardware.rig import Rig as DriverRig
 from tests.unit.rules.rig import DEVICES, EVERYTHING, EXAMPLE, Rig, compiled, device
 
 from kube32.cli.command import app
+from kube32.console.errors import UserError
 from kube32.contract import NAMES
 from kube32.contract.devices import DRIVERS
 from kube32.formats import yaml_io
-from kube32.rules import LABEL, RulesError, render
+from kube32.rules import LABEL, render
 from kube32.rules import format as fmt
 from kube32.rules.catalog import known
 from kube32.rules.objects import FILE_BYTES
@@ -26,7 +27,7 @@ ROOT = Path(__file__).parents[3]
 
 
 def refusal(text, devices=DEVICES):
-    with pytest.raises(RulesError) as caught:
+    with pytest.raises(UserError) as caught:
         compiled(text, devices)
     assert "\n" not in str(caught.value)
     return re.sub(r"^rules\.yaml:(\d+): ", r"line \1: ", str(caught.value)).removeprefix("rules.yaml: ")
@@ -138,7 +139,7 @@ def test_any_damaged_file_is_compiled_or_refused():
         try:
             Rig("".join(damaged), start=False)
             accepted += 1
-        except RulesError:
+        except UserError:
             pass
     assert 0 < accepted < 300
 
@@ -186,7 +187,7 @@ BOMB = "".join(
 )
 def test_files_that_are_refused_unread(tmp_path, content, message):
     (tmp_path / "rules.yaml").write_bytes(content)
-    with pytest.raises(RulesError, match=message):
+    with pytest.raises(UserError, match=message):
         render(tmp_path / "rules.yaml", DEVICES)
 
 

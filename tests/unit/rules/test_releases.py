@@ -9,9 +9,9 @@ from tests.unit.hardware import rig as drivers
 from tests.unit.rules import rig
 from tests.unit.rules.site import Site
 
+from kube32.console.errors import UserError
 from kube32.contract import NAMES
 from kube32.formats import yaml_io
-from kube32.rules import RulesError
 from kube32.rules.objects import PROGRAM_ANNOTATION
 
 pytestmark = pytest.mark.tier("slow")
@@ -71,7 +71,7 @@ def test_holds_and_blocks_work_with_a_released_switch(monkeypatch, commit, has_l
         *["2: the driver of heater has no time limit, so it stays on if the rules stop"] * (not has_limit),
         "3: the driver of heater cannot refuse commands, so the block turns it off a moment after each",
     ]
-    with pytest.raises(RulesError, match=":2: the driver of heater cannot tell manual commands"):
+    with pytest.raises(UserError, match=":2: the driver of heater cannot tell manual commands"):
         rig.compiled(text.replace("heater on", "heater on, override: 1h"), descriptions=described)
 
     site = Site(text, start=False)

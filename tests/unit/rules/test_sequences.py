@@ -11,10 +11,10 @@ from tests.unit.rules.sequences import CYCLE, FOLLOWER, changes_of, rules, runni
 from tests.unit.rules.site import Site
 
 from kube32.cli.command import app
+from kube32.console.errors import UserError
 from kube32.contract import ABI, NAMES, paths
 from kube32.formats import yaml_io
 from kube32.operations.rules.outputs import reported_name
-from kube32.rules import RulesError
 
 DAY_S = 86400
 
@@ -245,7 +245,7 @@ def test_a_follower_ends_at_once_if_the_next_output_fails():
     ],
 )
 def test_a_mistake_is_named_with_its_line(rule, problem):
-    with pytest.raises(RulesError, match=f"rules.yaml:3: .*{problem}"):
+    with pytest.raises(UserError, match=f"rules.yaml:3: .*{problem}"):
         compiled(rules(CYCLE, rule))
 
 

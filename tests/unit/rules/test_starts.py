@@ -5,8 +5,8 @@ from tests.unit.rules.rig import Rig, compiled
 from tests.unit.rules.sequences import CYCLE, FOLLOWER, changes_of, rules, running, stop
 from tests.unit.rules.site import Site
 
+from kube32.console.errors import UserError
 from kube32.console.findings import Severity
-from kube32.rules import RulesError
 
 UNTRIGGERED = CYCLE.replace("when: button.pressed, ", "")
 
@@ -133,7 +133,7 @@ def test_a_last_wait_is_a_pause_for_another_rule():
     ],
 )
 def test_a_mistake_is_named(rule, problem):
-    with pytest.raises(RulesError, match=f"rules.yaml:2: .*{problem}"):
+    with pytest.raises(UserError, match=f"rules.yaml:2: .*{problem}"):
         compiled(rules(rule))
 
 

@@ -8,7 +8,8 @@ import pytest
 from astral import Observer, sun
 from tests.unit.rules.rig import DEVICES, Rig, compiled
 
-from kube32.rules import RulesError, compile_text
+from kube32.console.errors import UserError
+from kube32.rules import compile_text
 
 PLACES = {
     "Europe/Berlin": (52.52, 13.40),
@@ -107,7 +108,7 @@ def test_the_changes_of_one_day(zone, day, rule, hours):
     ],
 )
 def test_mistakes_are_named(location, when, error):
-    with pytest.raises(RulesError, match=error):
+    with pytest.raises(UserError, match=error):
         compiled(f"timezone: Europe/Berlin\n{location}\nrules: [{{when: {when}, then: relay toggle}}]")
 
 

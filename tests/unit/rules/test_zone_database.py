@@ -1,4 +1,4 @@
-"""A time zone comes from the newer of the system's rules and those of the package tzdata."""
+"""A time zone comes from the package tzdata, whatever rules the system has."""
 
 import copy
 import zoneinfo
@@ -7,37 +7,20 @@ from importlib import resources
 
 import pytest
 
-from kube32.rules.zone_database import newest_zone
+from kube32.rules import zone_database
 
 
-@pytest.fixture
-def system(tmp_path):
-    """A system on which Berlin has the rules of UTC."""
+def test_the_systems_rules_do_not_apply(tmp_path):
     utc = resources.files("tzdata").joinpath("zoneinfo", "UTC").read_bytes()
     (tmp_path / "Europe").mkdir()
-    for name in ("Berlin", "Local"):
-        (tmp_path / "Europe" / name).write_bytes(utc)
+    (tmp_path / "Europe" / "Berlin").write_bytes(utc)
     zoneinfo.reset_tzpath([tmp_path])
     zoneinfo.ZoneInfo.clear_cache()
-    yield tmp_path
-    zoneinfo.reset_tzpath()
-    zoneinfo.ZoneInfo.clear_cache()
+    zone_database.names.cache_clear()
+    zone = copy.deepcopy(zone_database.zone_named("Europe/Berlin"))
+    assert (zone.key, datetime(2027, 1, 1, tzinfo=zone).utcoffset()) == ("Europe/Berlin", timedelta(hours=1))
 
 
-@pytest.mark.parametrize(
-    ("file", "text", "hours"),
-    [
-        ("tzdata.zi", "# version 2020a", 1),
-        ("tzdata.zi", "# version 2999a", 0),
-        ("+VERSION", "2999a", 0),
-        ("x", "", 1),
-    ],
-)
-def test_the_newer_rules_apply(system, file, text, hours):
-    (system / file).write_text(text)
-    zone = copy.deepcopy(newest_zone("Europe/Berlin"))
-    assert (zone.key, datetime(2027, 1, 1, tzinfo=zone).utcoffset()) == (
-        "Europe/Berlin",
-        timedelta(hours=hours),
-    )
-    assert newest_zone("Europe/Local").key == "Europe/Local"
+@pytest.mark.parametrize("name", ["", "localtime", "Europe", "../UTC", "__init__/x", "tzdata.zi"])
+def test_only_a_zones_name_is_accepted(name):
+    assert zone_database.zone_named(name) is None

@@ -10,12 +10,12 @@ from kube32.client.cluster import Cluster
 from kube32.client.polling import followed_log
 from kube32.console.errors import UserError
 from kube32.contract import resource_of
+from kube32.formats.spelling import unknown
 from kube32.model.objects import Obj, labels_of, name_of
 from kube32.model.projects import zone_of
 from kube32.rules import LABEL
-from kube32.rules.model import unknown
 from kube32.rules.objects import name_in
-from kube32.rules.zone_database import newest_zone
+from kube32.rules.zone_database import zone_named
 
 # A board without a clock counts from 1970.
 _FIRST_YEAR = 2020
@@ -60,11 +60,7 @@ def local_line(line: str, zone: tzinfo | None, prefix: str = "") -> tuple[dateti
 
 def _zone(obj: Obj) -> tzinfo | None:
     """That of a summary of rules, or of another object of a project. None stands for this computer's."""
-    name = zone_of(obj)
-    try:
-        return newest_zone(name) if name else None
-    except (KeyError, ValueError, OSError):
-        return None
+    return zone_named(zone_of(obj))
 
 
 def project_zone(objects: list[Obj]) -> tzinfo | None:

@@ -7,9 +7,9 @@ from kube32.client import rules as remote
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
 from kube32.console.errors import UserError
+from kube32.formats.spelling import quoted, unknown
 from kube32.model.objects import Obj, labels_of
 from kube32.model.rule_sets import LABEL
-from kube32.rules.model import quoted, unknown
 
 
 @dataclass(frozen=True, slots=True)

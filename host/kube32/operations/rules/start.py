@@ -6,11 +6,11 @@ from kube32.client import rules as remote
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
 from kube32.console.errors import UserError
+from kube32.formats.spelling import quoted
 from kube32.model.objects import Obj, name_of
 from kube32.model.rule_reasons import duration_text
 from kube32.operations.rules import outputs as rules_outputs
 from kube32.operations.rules.search import Files, cause_of
-from kube32.rules.model import quoted
 
 
 async def start(cluster: Cluster, sequence: str, rule_set: str | None) -> None:

@@ -8,6 +8,7 @@ from hashlib import sha256
 
 from kube32.console.errors import UserError
 from kube32.console.findings import Errors, Finding
+from kube32.formats.spelling import unknown
 from kube32.model import rule_reasons
 from kube32.model.cards import card_of, raw_readings
 from kube32.model.devices import home_of
@@ -24,7 +25,6 @@ from kube32.project.page.settings import PageSettings
 from kube32.project.wanted import Wanted
 from kube32.rules import Compiled
 from kube32.rules.catalog import known
-from kube32.rules.model import unknown
 from kube32.rules.sequences import is_sequence
 
 _TEXT_UNITS = ("text", "str", "string", "uid")

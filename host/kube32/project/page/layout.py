@@ -13,12 +13,12 @@ import yaml
 from kube32.console.errors import UserError
 from kube32.console.findings import FIRST_ERROR, Errors, Finding, Place
 from kube32.contract.data import load
+from kube32.formats.spelling import quoted, unknown
 from kube32.formats.yaml_io import fields
 from kube32.formats.yaml_io.nodes import error_at, line_of
 from kube32.model.objects import Obj
 from kube32.project import top_fields
 from kube32.project.files import DEVICES, ProjectFiles
-from kube32.rules.model import quoted, unknown
 
 _FIELD = "layout"
 _ALWAYS = "always"

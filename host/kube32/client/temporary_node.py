@@ -1,4 +1,4 @@
-"""The folder of a temporary node, which is kube32-sim or k32node as a child process.
+"""The files of a temporary node, which is kube32-sim or k32node as a child process.
 
 Conformance runs, tests, benchmarks and demos start their processes in different ways, and share the rest.
 """
@@ -18,8 +18,8 @@ _POLL_S = 0.005
 
 
 @dataclass(frozen=True, slots=True)
-class NodeFolder:
-    """The node has the folder's name. Its starter directs its output to `log_file`."""
+class TemporaryNode:
+    """`path` is its folder, and it has that folder's name. Its starter directs its output to `log_file`."""
 
     path: Path
 
