@@ -136,6 +136,11 @@ class Board(Driver):
             self.board.pins[number].advance(self.board.now_us)
         return "".join(str(int(self.board.pins[number].level)) for number in (1, 4, 5))
 
+    def unheld(self, names):
+        """Those of these outputs that no rule holds."""
+        paths = {name: "/" if name == "on" else f"/outputs/{name}" for name in names}
+        return [name for name, path in paths.items() if "held_by" not in self.request(f"GET {path}")]
+
 
 def remote_for(device, monkeypatch):
     async def send(_, method, path, body=None):

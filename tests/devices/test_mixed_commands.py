@@ -203,6 +203,8 @@ def random_command(chance, kind):
 def take_step(device, names, at, line, body, offs):
     """The status, and the pins after the command and 0.6 s later."""
     device.now = at
+    device.exports["k32_tick"](device.store, 0)
+    offs = device.unheld(offs)
     before, meanwhile = levels(device), []
     device.on_call = lambda: meanwhile.append(levels(device))
     device.request(line, body)

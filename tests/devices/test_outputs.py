@@ -480,7 +480,7 @@ async def test_a_removal_turns_a_c_entity_off_and_deploy_names_one_that_is_no_ou
 def test_a_c_driver_combines_the_three_forms_of_output():
     head, _, functions = GARDEN["c"].replace("drive(", "drive_pin(").partition('#include "runtime/sensor.h"')
     source = head + drivers.c_entity_source("c-climate-declared-bus") + functions
-    device = Board(drivers.compile_c(lambda _: source), max_on_s=1, mode_max_on_s=2)
+    device = Board(drivers.compile_c(lambda _: source), on_max_on_s=1, mode_max_on_s=2)
     assert device.request("GET /describe")["outputs"] == ["lawn", "beds", "mode"]
     device.send(ON, beds=True, mode="cool")
     for expected in (("101", True), ("001", True), ("001", False)):

@@ -1,4 +1,6 @@
-"""A command takes effect whole or not at all, and alike in C and in Python. Only its "off" members always arrive."""
+"""A command takes effect whole or not at all, and alike in C and in Python. Only its "off" members always arrive,
+unless a rule holds the output.
+"""
 
 import random
 from functools import cache
@@ -51,6 +53,8 @@ def random_command(chance):
 def take_step(device, at, line, body, offs):
     """The status, and the pins after the command and 0.6 s later."""
     device.now = at
+    device.exports["k32_tick"](device.store, 0)
+    offs = device.unheld(offs)
     before, meanwhile = device.levels, []
     device.on_call = lambda: meanwhile.append(device.levels)
     device.request(line, body)

@@ -330,7 +330,8 @@ static uint32_t command_part(OutputPart *part, const OutputCommand *command, uin
         return refusal;
     await_interlock(output, command);
     // With the level 0, these members would start a motor although the interlock forbids that.
-    if (command->level == LEVEL_ON && !output->is_on && has_own_members(part)) {
+    const int is_kept_off = output->reason == REASON_WAITING || output->reason == REASON_INTERLOCK;
+    if (command->level >= LEVEL_ON && is_kept_off && has_own_members(part)) {
         if (output->wish.is_wanted)
             undo_command(output, &before_command.wish);
         return REASON_WAITING;

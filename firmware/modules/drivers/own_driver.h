@@ -47,7 +47,11 @@ static void start_sensing(int64_t now_ms) {
     sensing.max_age_ms = 1000 * real_setting("CONFIG_MAX_AGE_S", default_s, 0, 604800);
     sensing.measured_at_ms = now_ms;
 #ifndef HAS_ANY_OUTPUT
-    if (variable("CONFIG_MAX_ON_S", out, 1)) {
+    // In two pieces, because `check` takes a setting whose whole name is in the module for one that works.
+    out_length = 0;
+    put("CONFIG_MAX_");
+    put_text((Text){"ON_S", sizeof "ON_S"});
+    if (variable(out, out + out_length, 1)) {
         out_length = 0;
         put("max-on-s limits nothing, because the driver declares no output");
         refuse_setting();

@@ -70,3 +70,25 @@ def test_a_restart(tmp_path, restore, after):
     options = {"pixels": 1, "restore": restore, "saved": SavedOutputs(tmp_path, "holder")}
     Saving("strip", **options).send(SET, on=True, color="#123456")
     assert wire(Saving("strip", **options)) == after
+
+
+def test_a_color_fades_as_the_brightness_does():
+    rig = Running("strip", pixels=1, order="rgb")
+    rig.send(SET, on=True, color="#ff0000")
+    sunrise = {"on": True, "color": "#0000ff", "over_s": 100, "rule": "dawn"}
+    for red in (191, 127):
+        assert rig.send(SET, **sunrise)["readings"]["color"] == "#0000ff"
+        rig.run(25)
+        assert list(bytes.fromhex(wire(rig))) == pytest.approx([red, 0, 255 - red], abs=2)
+    rig.send(SET, color="#00ff00", over_s=10)
+    rig.run(5)
+    assert list(bytes.fromhex(wire(rig))) == pytest.approx([64, 127, 64], abs=4)
+    rig.send(SET, color="#ffffff")
+    assert wire(rig) == "ffffff"
+
+
+def test_a_dark_strip_fades_in_with_its_new_color():
+    rig = Running("strip", pixels=1, order="rgb", curve="linear", color="#ff0000")
+    rig.send(SET, on=True, color="#0000ff", over_s=10)
+    rig.run(5)
+    assert list(bytes.fromhex(wire(rig))) == pytest.approx([0, 0, 127], abs=4)

@@ -123,6 +123,96 @@ async def control_plane_power_cut(b: Bench) -> None:
         await b.delete_device(name)
 
 
+async def _rules(s: Session, name: str, guards: str) -> None:
+    """The ConfigMap of a rules file, without a pod."""
+    metadata = {"name": name, "labels": {NAMES.label_rules: name}}
+    await s.call(
+        "POST", s.path("ConfigMap"), {"metadata": metadata, "data": {NAMES.rules_guards_key: guards}}
+    )
+
+
+async def _await_reason(s: Session, name: str, reason: str) -> None:
+    response = await s.until(
+        f"the reason of {name} to be {reason}",
+        lambda: s.send("GET", s.path("Pod", f"{name}-driver", "proxy/")),
+        lambda found: found.code == 200 and found.body.get("reason") == reason,
+    )
+    s.observe(f"the author of the reason {reason}", response.body.get("by"))
+
+
+@on_each_board()
+async def guards(b: Bench) -> None:
+    """A driver knows its rules from its start, and learns of their removal without a restart."""
+    s, pin, path = b.s, b.layout.free[0], b.s.path("Pod", "pump-driver", "proxy/")
+    await _rules(s, "well", "sump-pump.on pump.on")
+    await _rules(s, "porch", "pump.on")
+    await b.device("pump", "switch", pins={"pin": pin}, config={"initial": True})
+    uid = await _driver(s, "pump")
+    annotations = (await s.get("Pod", "pump-driver"))["metadata"]["annotations"]
+    s.expect("the guards", annotations[NAMES.ann_guards], "porch:pump.on well:pump.on")
+    await s.call("POST", path, {"action": "release", "rule": "dry run", "file": "porch"})
+    await _await_reason(s, "pump", "no_verdict")
+    refusal = await s.send("POST", path, {"action": "set", "on": True})
+    s.expect("the status of an on without a verdict", refusal.code, 400)
+    s.observe("its error", refusal.body["error"])
+    await b.expect_pin(pin, mode="output", level=0)
+    await s.delete("ConfigMap", "well")
+    await _await_level(b, pin, 1)
+    s.expect("the driver's pod", await _driver(s, "pump"), uid)
+    await s.delete("ConfigMap", "porch")
+    await b.delete_device("pump")
+
+
+@on_each_board(power_cycle=True)
+async def guard_through_power_cut(b: Bench) -> None:
+    """A guard that came after the driver's start keeps a restored output off, until its verdict arrives."""
+    s = b.s
+    pin = await _switch(b, "pump", 0, restore=True)
+    await _rules(s, "well", "pump.on")
+    await s.wait(
+        "Pod",
+        "pump-driver",
+        "to get the guard",
+        lambda pod: NAMES.ann_guards in pod["metadata"]["annotations"],
+    )
+    await b.expect_pin(pin, mode="output", level=1)
+    await fault_steps.cut_control_plane_power(s)
+    await fault_steps.nodes_are_back(s)
+    await _await_reason(s, "pump", "no_verdict")
+    await b.expect_pin(pin, mode="output", level=0)
+    release = {"action": "release", "rule": "dry run", "file": "well"}
+    await s.call("POST", s.path("Pod", "pump-driver", "proxy/"), release)
+    await b.expect_pin(pin, mode="output", level=1)
+    await s.delete("ConfigMap", "well")
+    await b.delete_device("pump")
+
+
+@on_each_board()
+async def interlock(b: Bench) -> None:
+    """The node lets the later member win without any rules, and none while a member has no driver."""
+    s, pins = b.s, dict(zip(("up", "down"), b.layout.free, strict=False))
+    await _rules(s, "motor", "up.on,down.on")
+    for name, pin in pins.items():
+        await b.device(name, "switch", pins={"pin": pin})
+    for name in pins:
+        await _driver(s, name)
+        await _await_reason(s, name, "start")
+    await _set(b, "up", on=True)
+    await _await_level(b, pins["up"], 1)
+    await _set(b, "down", on=True)
+    await _await_level(b, pins["down"], 1)
+    await b.expect_pin(pins["up"], mode="output", level=0)
+    await _await_reason(s, "up", "interlock")
+    await b.delete_device("down")
+    await s.gone("Pod", "down-driver")
+    response = await s.send("POST", s.path("Pod", "up-driver", "proxy/"), {"action": "set", "on": True})
+    s.expect("the status of an on that waits", response.code, 202)
+    await _await_reason(s, "up", "no_arbiter")
+    await b.expect_pin(pins["up"], mode="output", level=0)
+    await s.delete("ConfigMap", "motor")
+    await b.delete_device("up")
+
+
 @scenario(pods=1)
 async def abandoned_request(s: Session) -> None:
     """A request that waits for a frozen pod does not run once its client has given up."""
