@@ -1,4 +1,4 @@
-"""Generates steps for one output, and states what its owner may expect after each. It knows none of the unit's state."""
+"""Generates steps for an output, and states what its owner may expect. It knows none of the unit's state."""
 
 import random
 from dataclasses import dataclass
