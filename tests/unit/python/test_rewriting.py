@@ -6,6 +6,7 @@ import pytest
 from tests.unit.python.small_modules import Running, index_of, module_of
 
 from kube32.console.errors import UserError
+from kube32.python.builder._outlining import outline
 from kube32.python.builder._recursion import guard_recursion, reserve_frames
 from kube32.python.builder._shrinking import shrink
 from kube32.python.builder.binary import GLOBAL_GET
@@ -143,3 +144,51 @@ def test_shrunk_code_does_the_same(seed):
         before.run(argument)
         after.run(argument)
     assert after.told == before.told != [] and len(module.encoded()) < size
+
+
+def straight_code(dice):
+    """A statement without branches. Its locals are placeholders, so that its repetitions can use others."""
+
+    def value(depth):
+        leaves = [
+            f"(local.get {{{dice.randrange(3)}}})",
+            f"(i32.const {dice.randrange(900)})",
+            "(global.get $sp)",
+        ]
+        if not depth:
+            return dice.choice(leaves)
+        return dice.choice(
+            [
+                f"(i32.{dice.choice(['add', 'sub', 'xor', 'shl', 'lt_s'])} {value(depth - 1)} {value(depth - 1)})",
+                f"(i32.load8_u (i32.and {value(depth - 1)} (i32.const 3)))",
+                f"(local.tee {{{dice.randrange(3)}}} {value(depth - 1)})",
+            ]
+        )
+
+    return dice.choice(
+        [
+            f"(local.set {{{dice.randrange(3)}}} {value(3)})",
+            f"(i32.store (i32.const 0) {value(3)})",
+            f"(call $host {value(3)})",
+        ]
+    )
+
+
+@pytest.mark.parametrize("seed", range(20))
+def test_outlined_code_does_the_same(seed):
+    dice = random.Random(seed)
+    kinds = [straight_code(dice) for _ in range(5)]
+    body = " ".join(
+        dice.choice(kinds).format(*dice.choices(range(4), k=3))
+        + f"(call $host (local.get {dice.randrange(4)}))"
+        for _ in range(120)
+    )
+    module = module_of(f'(func (export "run") (param i32) (local i32 i32 i32) {body})')
+    lower_exceptions(module)
+    before, size = Running(module), len(module.encoded())
+    outline(module, list(module.functions))
+    after = Running(module)
+    for argument in range(-1, 3):
+        before.run(argument)
+        after.run(argument)
+    assert after.told == before.told and len(module.encoded()) < size

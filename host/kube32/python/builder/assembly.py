@@ -11,6 +11,7 @@ from kube32.contract import limits_for
 from kube32.python.builder import binary as w
 from kube32.python.builder import compiler, source
 from kube32.python.builder._constants import copy_inputs, drop_zero_segments, relocate
+from kube32.python.builder._outlining import outline
 from kube32.python.builder._recursion import guard_recursion, reserve_frames
 from kube32.python.builder._shrinking import shrink
 from kube32.python.builder.exceptions import lower_exceptions
@@ -36,6 +37,17 @@ _INDIRECTLY_RECURSIVE = (
 )
 # These recurse once to grow a table, or along the bases of a class, whose depth was checked when it was defined.
 _SHALLOW = ("mp_map_lookup", "mp_set_lookup", "mp_obj_class_lookup", "mp_obj_is_subclass_fast")
+# The functions that give up some speed for size, by the start of their names.
+_RARELY_USED = re.compile(
+    r"(mp_)?(compile|emit|c_|parse(?!_num)|lexer|scope|push_result|close_over)|_compilecode|next_char|eval_exec"
+    r"|.*_print$|.*exception$|.*failure|report|start_(main|vm|output)|load_stage"
+    r"|.*(command|control|output|part)$|update$|set_timers|(load|save)_state|members_of"
+    r"|mp_builtin_(__build_class|dir|open|compile)|type_make_new|new_namedtuple_type|uctypes_|set_"
+    r"|str_(center|caseconv|splitlines|rsplit|partitioner|count)|stringio_|mp_math_isclose|log_gamma"
+    r"|.*(guard|verdict|interlock|reason)|wait_for_device|job_|task_cancel|mod_re_compile|re_(split|sub)|super_attr"
+    r"|(framebuf|deque|hashlib_sha256|memoryview|namedtuple)_make_new|mp_obj_bytes_(hex|fromhex)|mp_builtin_(pow|round)"
+    r"|str_(uni_istype|replace)|stream_(seek|unbuffered)|mp_obj_slice_indices|int_(to|from)_bytes|instance_count"
+)
 _NOTICES = {
     "re1.5 (BSD-3-Clause)": ("lib/re1.5/re1.5.h", r"// Copyright.*?LICENSE file\."),
     "uzlib (Zlib)": ("lib/uzlib/crc32.c", r"/\*.*?\*/"),
@@ -92,6 +104,7 @@ def _with_constant_segment(linked: bytes) -> bytes:
     layout = relocate(module)
     copy_inputs(_rewritten(module), layout)
     _drop_host_compiler(module)
+    outline(module, [index for index in module.functions if _RARELY_USED.match(module.names.get(index, ""))])
     return module.encoded()
 
 
