@@ -76,7 +76,9 @@ def _remote(clone: Path) -> str:
     if not (clone / ".git").exists():  # git would report an enclosing repository
         return ""
     command = ["git", "-C", str(clone), "config", "--get", "remote.origin.url"]
-    return subprocess.run(command, capture_output=True, text=True, check=True, timeout=_TIMEOUT_S).stdout
+    return subprocess.run(
+        command, capture_output=True, text=True, errors="replace", check=True, timeout=_TIMEOUT_S
+    ).stdout
 
 
 def _web_address(source: str) -> str:

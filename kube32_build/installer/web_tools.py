@@ -44,6 +44,7 @@ def _download() -> bytes:
             stdin=subprocess.DEVNULL,
             capture_output=True,
             text=True,
+            errors="replace",
             check=False,
         )
         packed = next(Path(folder).glob("*.tgz"), None)

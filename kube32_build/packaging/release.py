@@ -86,7 +86,9 @@ def epoch() -> int:
     if not wanted:
         asked = ["git", "-C", str(ROOT), "log", "-1", "--format=%ct"]
         try:
-            wanted = subprocess.run(asked, capture_output=True, text=True, check=True).stdout.strip()
+            wanted = subprocess.run(
+                asked, capture_output=True, text=True, errors="replace", check=True
+            ).stdout.strip()
         except (OSError, subprocess.CalledProcessError):
             return _SOME_DAY
     if not wanted.isascii() or not wanted.isdigit():

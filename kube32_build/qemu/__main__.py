@@ -10,6 +10,7 @@ from pathlib import Path
 
 from kube32.boards import catalog
 from kube32.console.errors import UserError
+from kube32.system.shell import prepare_streams
 from kube32_build.compile import esp
 from kube32_build.image import signing
 from kube32_build.qemu import machine
@@ -46,6 +47,7 @@ def _main(given: argparse.Namespace) -> None:
 
 
 if __name__ == "__main__":
+    prepare_streams()
     try:
         _main(_arguments())
     except KeyboardInterrupt:

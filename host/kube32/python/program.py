@@ -143,7 +143,12 @@ def read(file: Path, *, settings: Settings | None = None, errors: Errors = FIRST
     settings, boot = settings or Settings(), file.with_name(_BOOT)
     has_boot = file.name == MAIN and os.path.lexists(boot)
     runs_boot = has_boot and _BOOT not in loader.load(file, reserved=_RESERVED)  # an import runs it only once
-    return _read(file, boot if runs_boot else None, settings, errors)
+    try:
+        return _read(file, boot if runs_boot else None, settings, errors)
+    except RecursionError:  # the analysis and the library's `ast` module recurse for each level
+        sources = loader.load(file, {_BOOT_PATH: boot} if runs_boot else {}, reserved=_RESERVED)
+        place = loader.deepest_place(sources.values())
+        raise place.error("this code is nested too deeply; split it into several statements", 1) from None
 
 
 def _imports_without_lines(tree: ast.Module) -> list[ast.stmt]:

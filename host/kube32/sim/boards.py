@@ -170,6 +170,7 @@ def _built(board: str, folder: str, *, fresh: bool) -> Path:
         stdout=subprocess.PIPE,
         stderr=subprocess.PIPE,
         text=True,
+        errors="replace",
         start_new_session=True,
     ) as build:
         try:

@@ -35,7 +35,9 @@ def build(board: str) -> str:
     """Checks that QEMU can run the board, builds its image, and returns that folder. Raises UserError."""
     if refusal := system.needs_linux("--qemu"):
         raise UserError(refusal)
-    done = subprocess.run([*_COMMAND, "prepare", board], stdout=subprocess.PIPE, text=True, check=False)
+    done = subprocess.run(
+        [*_COMMAND, "prepare", board], stdout=subprocess.PIPE, text=True, errors="replace", check=False
+    )
     if done.returncode != 0:
         raise UserError(
             done.stdout.strip() or f"the firmware build for {board} exited with code {done.returncode}"

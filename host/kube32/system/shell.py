@@ -89,7 +89,10 @@ class _Pipe(io.FileIO):
 
 
 def prepare_streams() -> None:
-    """On Windows, makes redirected standard streams UTF-8 with LF line ends, and lets a console show colors."""
+    """Has the standard streams escape the characters that their encoding lacks.
+
+    On Windows, also makes redirected ones UTF-8 with LF line ends, and lets a console show colors.
+    """
     if sys.platform == "win32":
         from kube32.system import _windows
 
@@ -107,3 +110,6 @@ def prepare_streams() -> None:
             setattr(sys, name, text)
         if isinstance(sys.stdin, io.TextIOWrapper) and sys.stdin.encoding != "utf-8":
             sys.stdin.reconfigure(encoding="utf-8", errors="surrogateescape")
+    for stream in (sys.stdout, sys.stderr):
+        if isinstance(stream, io.TextIOWrapper):
+            stream.reconfigure(errors="backslashreplace")

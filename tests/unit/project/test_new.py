@@ -108,7 +108,7 @@ def test_a_broken_manifest_is_named_with_its_place(tmp_path: Path) -> None:
     with pytest.raises(UserError, match=r"pod\.yaml: object 1 needs apiVersion"):
         _ = Project(tmp_path).manifests
     (tmp_path / "pod.yaml").write_text("kind: [\n")
-    with pytest.raises(UserError, match="line 2"):
+    with pytest.raises(UserError, match=r"pod\.yaml:2: "):
         _ = Project(tmp_path).manifests
 
 

@@ -36,7 +36,11 @@ def refusal(text, devices=DEVICES):
 @pytest.mark.parametrize(
     ("right", "wrong", "message"),
     [
-        ("timezone", "time_zone", "line 1: unknown field 'time_zone'; did you mean 'timezone'?"),
+        (
+            "timezone",
+            "time_zone",
+            "line 1: unknown field 'time_zone' in rules.yaml; did you mean 'timezone'?",
+        ),
         ("Europe/Berlin", "Berlin", "line 1: unknown time zone 'Berlin'; did you mean 'Europe/Berlin'?"),
         ("Europe/Berlin", "../../etc/passwd", "line 1: unknown time zone"),
         ("timezone: Europe/Berlin", "", "line 8: times and days need a time zone"),
@@ -55,7 +59,7 @@ def refusal(text, devices=DEVICES):
         ("relay toggle", "relay on and fan on", "line 4: separate actions with commas"),
         ("relay toggle", "relay on, wait 1s", "line 4: no action follows the last 'wait'"),
         ("  then: relay toggle\n", "", "line 3: a rule needs 'when' or 'while', and 'then'"),
-        ("relay toggle", "relay on\n  then: fan on", "line 5: 'then' is given twice"),
+        ("relay toggle", "relay on\n  then: fan on", "line 5: duplicate field 'then' in a rule"),
         ("relay toggle", "relay on\n  failsafe: on", "line 5: 'failsafe' needs 'until' or 'while'"),
         (
             "temperature_c > 28",
@@ -69,7 +73,7 @@ def refusal(text, devices=DEVICES):
         ("> 28", "> 28.0001", "line 5: '28.0001' has more than three decimals"),
         ("> 28", "> " + "9" * 300, "line 5: a number must be from"),
         ("> 28", ">", "line 5: expected a reading such as air.temperature_c after '>'"),
-        ("until", "untill", "line 6: unknown field 'untill'; did you mean 'until'?"),
+        ("until", "untill", "line 6: unknown field 'untill' in a rule; did you mean 'until'?"),
         ("until", "while", "line 5: 'while' replaces both"),
         ("fan on", "fan toggle", "line 7: 'fan toggle' cannot be undone"),
         ("06:00", "25:00", "line 8: '25:00' is not a time"),
@@ -86,7 +90,7 @@ def refusal(text, devices=DEVICES):
         ("button.pressed", "!door.open", "line 3: '!' does not negate; write 'not'"),
         (".pressed", ".pressed and !door.open", "line 3: '!' does not negate"),
         ("> 28", "> 27.5 °C", "line 5: write the number without a unit"),
-        ("  then: fan on", "  <<: {then: fan on}", "line 7: merge keys (<<) are not supported"),
+        ("  then: fan on", "  <<: fan on", "line 7: the merge key << needs a mapping"),
         (
             "fan on",
             "fan on\n  name: a\u00a0b",

@@ -6,12 +6,13 @@ Nothing here fails on a faulty file, so that it still counts as the project's. W
 import ast
 import re
 import warnings
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 
 from kube32.console.errors import UserError
+from kube32.console.findings import Place
 from kube32.formats.user_files import file_at
 
 _SOURCE_BYTES = 2 << 20  # a font or an image takes four characters for each byte
@@ -75,7 +76,9 @@ def is_main_test(test: ast.expr) -> bool:
     if not isinstance(test, ast.Compare):
         return False
     has_name = any(getattr(side, "id", "") == "__name__" for side in (test.left, *test.comparators))
-    return has_name and ast.unparse(test) in MAIN_TESTS
+    with suppress(RecursionError):
+        return has_name and ast.unparse(test) in MAIN_TESTS
+    return False
 
 
 def nodes_of(tree: ast.AST, is_main: bool) -> Iterator[ast.AST]:
@@ -150,6 +153,16 @@ def always_run(sources: Mapping[str, Source], first: Collection[str]) -> set[str
             each for path in pending for each in sources[path].always_imported if each in sources
         } - found
     return found
+
+
+def deepest_place(sources: Iterable[Source]) -> Place:
+    """That of the statement or expression which is inside the most others."""
+    level: list[tuple[Path | None, ast.AST]] = [(source.file, source.tree) for source in sources]
+    place = Place()
+    while level := [(file, child) for file, node in level for child in ast.iter_child_nodes(node)]:
+        lined = (Place(file, node.lineno) for file, node in level if isinstance(node, ast.stmt | ast.expr))
+        place = next(lined, place)
+    return place
 
 
 def _read(file: Path) -> Source:
