@@ -80,9 +80,12 @@ static const char *act(Text body) {
     put_thousandths("{\"action\":\"set\",\"on\":true,\"for_s\":", pulse_ms);
     put("}");
     const char *refusal = command_peer(opener);
-    if (!refusal)
+    if (refusal)
+        return refusal;
+    select_member(&response, TEXT("reason"));
+    if (!text_is(response, "\"waiting\"")) // otherwise the contact or the opener shows a later pulse
         enter(opens ? OPENING : CLOSING);
-    return refusal;
+    return 0;
 }
 
 // Takes DEVICE or DEVICE.OUTPUT, and returns whether it is valid.

@@ -83,6 +83,12 @@ def test_a_cover_reports_why_its_opener_has_not_pulsed(garage):
     assert door.after(0.2)["state"] == "closed"
 
 
+def test_a_cover_does_not_move_while_its_opener_waits_for_an_interlock(garage):
+    door, opener = garage
+    opener.variables |= {"DEVICE_NAME": "opener", "DEVICE_GUARDS": "yard:opener.on,gate.on"}
+    assert (door.send(OPEN)["readings"]["state"], opener.status, opener.is_high) == ("closed", 202, False)
+
+
 def test_a_thermostat_shows_and_sets_its_devices():
     peers = {"goal": Running("number", initial=20, step=0.5), "air": Running("number", initial=18)}
     peers |= {"heater": Running("switch"), "heating": Running("switch", initial="on")}
