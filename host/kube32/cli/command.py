@@ -93,6 +93,6 @@ def run() -> None:
     """Does what was typed."""
     words = in_front(sys.argv[1:])
     if instead := of_another(words):
-        print(f"kube32-cli: {instead}", file=sys.stderr)
+        CLI.say(instead)
         raise SystemExit(2)
     app(args=words)

@@ -7,6 +7,7 @@ import click
 
 from kube32.cli.options import InOrder, output_option, wants_json
 from kube32.client.cluster import Cluster, run_in_cluster
+from kube32.console.messages import CLI
 from kube32.console.output import print_json
 from kube32.operations.names import plain_name
 
@@ -144,9 +145,7 @@ def set_device(
         else:
             print(f"device/{device} {readings_text(state_of(report))}")
         if not report["ok"]:
-            click.echo(
-                f"kube32-cli: warning: device {device} has no readings: {problem_of(report)}", err=True
-            )
+            CLI.warn(f"device {device} has no readings: {problem_of(report)}")
         return 0
 
     run_in_cluster(context.obj, verb)

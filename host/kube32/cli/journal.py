@@ -11,6 +11,7 @@ import click
 
 from kube32.cli.options import PATH, output_option, wants_json
 from kube32.console.errors import UserError
+from kube32.console.messages import CLI
 from kube32.model.objects import Obj
 
 _file = click.argument("file", type=PATH, metavar="FILE")
@@ -54,7 +55,7 @@ def dump(file: Path, live: bool, keys: bool, show_secrets: bool) -> None:
     image = journal.Image(file)
     _print(journal.dump(image, live=live, keys_only=keys, show_secrets=show_secrets))
     if image.faults:
-        print(f"kube32-cli: {file}: {image.faults[0]}", file=sys.stderr)
+        CLI.say(f"{file}: {image.faults[0]}")
     raise SystemExit(1 if image.faults else 0)
 
 
@@ -91,7 +92,7 @@ def stats(file: Path, output: str) -> None:
     facts = journal.stats(image)
     _print([json.dumps(facts, indent=2)] if as_json else _lines(facts))
     if image.faults:
-        print(f"kube32-cli: {file}: {image.faults[0]}", file=sys.stderr)
+        CLI.say(f"{file}: {image.faults[0]}")
     raise SystemExit(1 if image.faults else 0)
 
 

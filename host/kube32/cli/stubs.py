@@ -1,12 +1,12 @@
 """The command `kube32-cli stubs`."""
 
-import sys
 from pathlib import Path
 
 import click
 
 from kube32.cli.options import PATH
 from kube32.console.errors import UserError
+from kube32.console.messages import CLI
 
 
 @click.command()
@@ -26,5 +26,5 @@ def stubs(folder: Path, *, force: bool) -> None:
     has_python = not files_of(folder).language or bool(files_of(folder).python_drivers)
     warnings = editors.update(folder, has_python=has_python, force=force)
     for warning in warnings:
-        print(f"kube32-cli: warning: {warning}", file=sys.stderr)
+        CLI.warn(warning)
     print(f"{folder / 'typings'}: wrote {'the stubs and schemas' if has_python else 'the schemas'}")

@@ -11,6 +11,7 @@ from urllib.parse import urlsplit
 from kube32.client import window
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.kubeconfig import ClusterAccess, load_kubeconfig
+from kube32.client.transport import TransportError
 from kube32.console.errors import UserError
 from kube32.console.findings import Findings
 from kube32.model.objects import Obj
@@ -98,7 +99,7 @@ async def connected(target: Target, verb: Callable[[Cluster], Awaitable[T]]) -> 
     except BrokenPipeError:  # of our own output: its reader has left
         raise
     except (TimeoutError, ConnectionError) as error:
-        cause = str(error).removeprefix(f"{access.server}: ") or type(error).__name__
+        cause = error.cause if isinstance(error, TransportError) else str(error) or type(error).__name__
         raise UserError(f"{access.server} is not responding: {cause}{_if_stopped(access)}") from None
     finally:
         await transport.close()

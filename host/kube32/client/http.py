@@ -144,13 +144,13 @@ class HttpTransport(Transport):
                 timeout=aiohttp.ClientTimeout(total=timeout_s, sock_connect=_CONNECT_TIMEOUT_S),
             )
         except (aiohttp.ClientConnectorError, aiohttp.ConnectionTimeoutError) as error:
-            raise ConnectFailed(f"{base}: {error_line(error)}") from error
+            raise ConnectFailed(error_line(error), server=str(base)) from error
         except aiohttp.ClientError as error:
-            raise TransportError(f"{base}: {error_line(error)}") from error
+            raise TransportError(error_line(error), server=str(base)) from error
         except (ConnectionError, OSError) as error:
             if isinstance(error, TimeoutError):
                 raise
-            raise TransportError(f"{base}: {error_line(error)}") from error
+            raise TransportError(error_line(error), server=str(base)) from error
         self._watch_socket(response)
         return HttpResponse(response)
 

@@ -16,7 +16,11 @@ Body = bytes | AsyncIterable[bytes]
 
 
 class TransportError(ConnectionError):
-    """The API server cannot be reached, or the connection broke. str() is one line."""
+    """The API server cannot be reached, or the connection broke. str() is one line: the server, and `cause`."""
+
+    def __init__(self, cause: str = "", *, server: str = "") -> None:
+        super().__init__(f"{server}: {cause}" if server else cause)
+        self.cause = cause
 
 
 class ConnectFailed(TransportError):

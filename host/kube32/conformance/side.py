@@ -15,6 +15,7 @@ from kube32.boards import catalog
 from kube32.boards.cluster_limits import PROFILE, control_plane_limits
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.kubeconfig import ClusterAccess, load_kubeconfig
+from kube32.client.transport import TransportError
 from kube32.conformance._jumper import Jumper
 from kube32.conformance._record.record import Record
 from kube32.conformance.errors import CannotRun
@@ -172,7 +173,7 @@ class Side:
             nodes = [await self._node(obj) for obj in (await self.client.list("Node")).items]
             self.served = await self._served()
         except (ApiError, OSError, ValueError) as error:
-            cause = str(error).removeprefix(f"{self.access.server}: ") or "no response"
+            cause = error.cause if isinstance(error, TransportError) else str(error) or "no response"
             raise CannotRun(f"cannot use the {self.label} cluster at {self.access.server}: {cause}") from None
         self.nodes = sorted(nodes, key=lambda node: (not node.is_control_plane, node.name))
         if not nodes or not self.nodes[0].capacity:

@@ -8,6 +8,7 @@ from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
 from kube32.client.transport import TransportError
 from kube32.console.errors import UserError
+from kube32.console.messages import CLI
 from kube32.deploy import dev_python as python_dev
 from kube32.deploy import workflow
 from kube32.deploy.plan import Options
@@ -139,7 +140,7 @@ class _Loop:
                 _say("Watching for changes. Press Ctrl-C to exit.")
 
     def _complain(self, what: str) -> None:
-        print(f"kube32-cli: {what}. Save a source file to try again.", file=sys.stderr, flush=True)
+        CLI.say(f"{what}. Save a source file to try again.")
 
     async def finish(self) -> None:
         """Says what keeps running, and how to delete it."""

@@ -13,6 +13,7 @@ from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
 from kube32.client.transport import TransportError
 from kube32.console.errors import UserError
+from kube32.console.messages import CLI
 from kube32.contract import NAMES
 from kube32.deploy import inventory, placement, python_runtime, workflow
 from kube32.deploy.fit import sizing
@@ -94,7 +95,7 @@ class Loop:
                     "The last version failed, so the last working one is deployed. Your files are unchanged."
                 )
         except _FAILURES as error:
-            print(f"kube32-cli: {error}. Run kube32-cli deploy to store the last version.", file=sys.stderr)
+            CLI.say(f"{error}. Run kube32-cli deploy to store the last version.")
 
     async def _store(self, version: _Version) -> bool:
         """Returns False if it does not start."""
@@ -102,7 +103,7 @@ class Loop:
             if self._is_reloaded:
                 await self._deploy(version, quiet=True)
         except UserError as error:
-            print(f"kube32-cli: {error}", file=sys.stderr)
+            CLI.say(error)
             return False
         return True
 
@@ -131,7 +132,7 @@ class Loop:
             if isinstance(error, TransportError | TimeoutError) and not self._followed:
                 raise
             cause = str(error) or type(error).__name__
-            print(f"kube32-cli: {cause}. Save a file to try again.", file=sys.stderr, flush=True)
+            CLI.say(f"{cause}. Save a file to try again.")
 
     async def _read(self) -> _Version:
         wanted = await asyncio.to_thread(project_folder.read, self._folder, self._name, self._flags)

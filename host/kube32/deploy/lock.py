@@ -4,7 +4,6 @@ Projects compete for names, pins and memory, so a plan is valid only while no ot
 """
 
 import asyncio
-import sys
 import time
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager, suppress
@@ -14,6 +13,7 @@ from http import HTTPStatus
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
 from kube32.console.errors import UserError
+from kube32.console.messages import CLI
 from kube32.contract import text
 from kube32.deploy.safe_edit import modules
 from kube32.model.objects import Obj, spec_of, uid_of
@@ -98,7 +98,7 @@ async def _acquire(cluster: Cluster, subject: str) -> Obj | None:
 async def _wait_for(cluster: Cluster, lease: Obj, subject: str) -> None:
     """Returns when the Lease is gone. Expiry is measured here, because the holder's clock may differ."""
     holder = spec_of(lease).get("holderIdentity")
-    print(f"kube32-cli: waiting for another command that changes {holder!r}", file=sys.stderr, flush=True)
+    CLI.say(f"waiting for another command that changes {holder!r}")
     renewed_at = time.monotonic()
     while time.monotonic() - renewed_at < _EXPIRY_S:
         await asyncio.sleep(_POLL_S)

@@ -33,7 +33,7 @@ def unreachable(device: Obj, node: str) -> str:
 
 
 async def wait(cluster: Cluster, device: Obj, pod: Obj) -> None:
-    """Returns when the driver has stopped, or its node is not Ready. Raises CliError."""
+    """Returns when the driver has stopped, or its node is not Ready. Raises UserError."""
     gone = asyncio.create_task(objects.wait_until_gone(cluster, [pod]))
     try:
         while not (await asyncio.wait([gone], timeout=_NODE_POLL_S))[0]:

@@ -1,13 +1,13 @@
 """The planner's part for the program and the other objects of pod.yaml. The functions raise UserError."""
 
 import copy
-import sys
 from http import HTTPStatus
 
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
 from kube32.console.errors import UserError
 from kube32.console.findings import FIRST_ERROR
+from kube32.console.messages import CLI
 from kube32.contract import NAMES
 from kube32.deploy import deletions, earlier, placement, service_name
 from kube32.deploy.change import Change
@@ -61,10 +61,7 @@ def with_module(deployment: Obj, program: Program) -> Obj:
 def _reuse_options(program: Program, before: Obj) -> None:
     program.flags, said = earlier.remember(program.main, program.name, program.flags, before)
     if said:
-        print(
-            f"kube32-cli: reusing earlier options: {said} (to clear one, give an empty value; for --env, KEY-)",
-            file=sys.stderr,
-        )
+        CLI.say(f"reusing earlier options: {said} (to clear one, give an empty value; for --env, KEY-)")
         project_program.fill(program)
 
 

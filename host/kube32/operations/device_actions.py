@@ -2,12 +2,12 @@
 
 import asyncio
 import re
-import sys
 from collections.abc import Sequence
 
 from kube32.client.cluster import Cluster
 from kube32.client.devices import RemoteDevice
 from kube32.console.errors import UserError
+from kube32.console.messages import CLI
 from kube32.contract.outputs import reason_text
 from kube32.formats.duration import duration_ms
 from kube32.formats.spelling import unknown
@@ -206,9 +206,7 @@ async def send_action(device: RemoteDevice, name: str, words: Sequence[str]) -> 
         raise UserError(f'{error}; only "{" ".join(offs)}" was sent') from None
     report = await _act(targets, name, action)
     if parse(words, actions).fade and model_outputs.FADE not in action:
-        print(
-            f"kube32-cli: note: the driver of {name} cannot fade, so it has switched at once", file=sys.stderr
-        )
+        CLI.say(f"note: the driver of {name} cannot fade, so it has switched at once")
     return report
 
 

@@ -73,13 +73,6 @@ class Standing:
         return self.state == "Verifying"
 
 
-class FellBack(UserError):
-    """A node has given the image up, or does not come back."""
-
-    def __init__(self, message: str) -> None:
-        super().__init__(message, 1)
-
-
 def image_of(path: Path) -> FirmwareImage:
     """The image in a file. Raises UserError."""
     return read(path)
@@ -148,7 +141,7 @@ async def pods_to_restart(
 async def update(
     cluster: Cluster, node: Standing, image: FirmwareImage, tell: Tell, restart: Sequence[str] = ()
 ) -> None:
-    """Gives a node the image, and returns when it is confirmed. Raises UserError; FellBack if the old one is back.
+    """Gives a node the image, and returns when it is confirmed. Raises UserError, also if the old one is back.
 
     The pods in `restart`, each as NAMESPACE/NAME, are not saved and restart without their state.
     """
@@ -215,7 +208,7 @@ async def _confirmed(cluster: Cluster, before: Standing, image: FirmwareImage, t
                 continue
             raise
         if now.failed != before.failed and now.failed.startswith(image.sha256):
-            raise FellBack(f"node {node}: {now.message}; {now.version} is running again")
+            raise UserError(f"node {node}: {now.message}; {now.version} is running again", 1)
         if now.sha256 != image.sha256:
             continue
         if now.state == "UpToDate":
@@ -224,8 +217,8 @@ async def _confirmed(cluster: Cluster, before: Standing, image: FirmwareImage, t
             is_told = True
             seconds = CONSTANTS.board_confirm_ms // 1000
             tell(f"{node}: Ready with {image.version}, pending verification for {seconds} s")
-    raise FellBack(
-        f"timed out waiting for node {node} to verify the new firmware; see kubectl describe node {node}"
+    raise UserError(
+        f"timed out waiting for node {node} to verify the new firmware; see kubectl describe node {node}", 1
     )
 
 

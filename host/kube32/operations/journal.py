@@ -406,8 +406,10 @@ def _write_new(new: Path, geometry: Geometry, writes: list[Write], reserve: int)
         raise UserError(f"{new} already exists; choose another file", 1) from None
     except OSError as error:
         raise UserError(f"{error.strerror or error}", 1, file=new) from None
-    except (FlashError, LogFull, ValueError) as error:
-        raise UserError(f"{str(error).removeprefix(f'{draft}: ')}", 1, file=new) from None
+    except FlashError as error:
+        raise UserError(error.cause, 1, file=new) from None
+    except (LogFull, ValueError) as error:
+        raise UserError(str(error), 1, file=new) from None
 
 
 def _give_name(draft: Path, new: Path) -> None:

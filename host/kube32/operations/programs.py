@@ -4,7 +4,6 @@ A node's snapshot has only the reference. A file gets the program itself, so tha
 """
 
 import hashlib
-import sys
 from contextlib import suppress
 from dataclasses import asdict, replace
 from http import HTTPStatus
@@ -12,6 +11,7 @@ from http import HTTPStatus
 import orjson
 
 from kube32.client.cluster import Cluster
+from kube32.console.messages import CLI
 from kube32.contract import K32S, NAMES, resource_of
 from kube32.formats.k32s import Reader
 from kube32.model.migrations import for_stored_snapshots
@@ -39,10 +39,9 @@ async def for_file(cluster: Cluster, shown: str, data: bytes) -> bytes:
     if not REFERENCE.fullmatch(reference := _program_in(state)):
         return data
     if (code := await plain_program(cluster, reference)) is None:
-        print(
-            f"kube32-cli: warning: {shown} lacks the pod's Python program, which needs get on modules/data; "
-            "deploy the same version before you restore it",
-            file=sys.stderr,
+        CLI.warn(
+            f"{shown} lacks the pod's Python program, which needs get on modules/data; "
+            "deploy the same version before you restore it"
         )
         return data
     return _with_program(state, as_upload(code))

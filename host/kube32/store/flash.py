@@ -19,6 +19,10 @@ _CREATE_BYTES = 1 << 20
 class FlashError(Exception):
     """The flash cannot be used, or an operation failed. str() is one sentence with its name and the cause."""
 
+    def __init__(self, cause: str, path: Path | None = None) -> None:
+        super().__init__(f"{path}: {cause}" if path else cause)
+        self.cause = cause
+
 
 class Flash(Protocol):
     """Sectors that are erased as a whole (to 0xFF), then programmed in places that are still erased."""
@@ -75,7 +79,7 @@ class FileFlash:
                 _create(path, geometry.size)
             fd = files.open_fd(path, os.O_RDONLY if read_only else os.O_RDWR | files.O_DURABLE)
         except OSError as error:
-            raise FlashError(f"{path}: {_cause(error)}") from None
+            raise FlashError(_cause(error), path) from None
         try:
             status = os.fstat(fd)
             if not stat.S_ISREG(status.st_mode):
@@ -107,7 +111,7 @@ class FileFlash:
         try:
             data = files.read_at(self._fd, length, offset)
         except OSError as error:
-            raise FlashError(f"{self._path}: {_cause(error)}") from None
+            raise FlashError(_cause(error), self._path) from None
         if len(data) != length:
             raise FlashError(f"{self._path} is truncated at byte {offset + len(data)}")
         return data
@@ -138,7 +142,7 @@ class FileFlash:
             for offset, data in self._pieces:
                 files.write_durably(self._fd, data, offset)
         except OSError as error:
-            self._failure = FlashError(f"{self._path}: {_cause(error)}")
+            self._failure = FlashError(_cause(error), self._path)
             raise self._failure from None
         self._pieces.clear()
 

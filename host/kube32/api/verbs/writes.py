@@ -49,14 +49,10 @@ def write(resource: Resource, name: str, action: Callable[[], Entry]) -> Entry:
     except TooLarge as error:
         raise too_large(
             error.limit,
-            text.requests.object_too_large(plural=resource.plural, name=name, cause=_plain(error)),
+            text.requests.object_too_large(plural=resource.plural, name=name, cause=error.message),
         ) from None
     except NotEncodable as error:
-        raise bad_request(_plain(error)) from None
-
-
-def _plain(error: TooLarge | NotEncodable) -> str:
-    return str(error).removeprefix(f"{error.key}: ")
+        raise bad_request(error.message) from None
 
 
 def put(call: Call, current: Entry, new: Obj) -> Entry:
