@@ -11,6 +11,7 @@ _SHORT = reprlib.Repr()
 _SHORT.maxstring = 70
 _MOST_COMPARED = 100
 _NEIGHBORS = 10
+_CLOSE = 0.75
 
 
 def quoted(word: str) -> str:
@@ -43,9 +44,13 @@ def _neighbors(word: str, known: Collection[str]) -> list[str]:
 
 
 def suggestion(word: str, known: Collection[str], plural: str) -> str:
-    """The end of a message about an unknown word: the nearest known one, or else all of them."""
-    meant = nearest(word, known)
-    return f"did you mean {quoted(meant)}?" if meant else f"the {plural} are {', '.join(known)}"
+    """The end of a message about an unknown word: the nearest known one, and all of them unless that is close."""
+    listed = f"{plural} are {', '.join(known)}"
+    if (meant := nearest(word, known)) is None:
+        return f"the {listed}"
+    is_close = difflib.SequenceMatcher(None, word.lower()[:100], meant.lower()).ratio() >= _CLOSE
+    guess = f"did you mean {quoted(meant)}?"
+    return guess if is_close or meant.startswith(word) else f"{guess} The {listed}"
 
 
 def unknown(what: str, word: str, known: Collection[str], owner: str = "") -> UserError:

@@ -24,6 +24,7 @@ def read(folder, text):
     [
         ("reqest: /", 3, "unknown step 'reqest'; did you mean 'request'?"),
         ("reboot", 3, "unknown step 'reboot'"),
+        ("advance: 1h", 3, "did you mean 'device'? The steps are request, "),
         ("request:\n      path: /\n      expect: hi", 5, "unknown field 'expect' in request"),
         ("request: /\n    contains: hi", 4, "unexpected field 'contains': indent it below request"),
         ("request: {path: /, path: /a}", 3, "duplicate field 'path'"),
