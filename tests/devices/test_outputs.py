@@ -12,6 +12,7 @@ from kube32.model.entities import Description
 from kube32.operations.device_actions import _act, _addressed, action_of, send_action
 from kube32.project import folder
 from kube32.project.manifests import PodFlags
+from kube32.project.output_settings import faulty_limits
 from tests.devices import drivers
 from tests.devices.drivers import GARDEN, PINS
 from tests.devices.rig import Board, remote_for, turn_off
@@ -236,15 +237,13 @@ async def test_the_command_line_and_a_removal_reach_each_output(garden, monkeypa
 
     description = await remote.description()
     for config, start in (
-        ({"max-on-s": 3, "lawn.max-on-s": 3}, "max-on-s leaves out beds;"),
-        ({"lwan.max-on-s": 3}, "the setting lwan.max-on-s has no effect"),
+        ({"max-on-s": 3, "lawn.max-on-s": 3}, "max-on-s is ambiguous beside the outputs lawn, beds;"),
+        ({"lwan.max-on-s": 3}, "lwan.max-on-s limits nothing"),
     ):
-        assert next(unprotected(config, description))[1].startswith(start)
-    assert [
-        *unprotected({"on.max-on-s": 3}, description),
-        *unprotected({"all.max-on-s": 3}, description),
-    ] == []
-    assert "does not serve" in next(unprotected({"max-on-s": 3}, description | {"outputs": []}))[1]
+        assert next(faulty_limits(config, description))[1].startswith(start)
+    assert [*faulty_limits({"on.max-on-s": 3, "all.max-on-s": 3}, description)] == []
+    assert "does not serve" in next(faulty_limits({"max-on-s": 3}, description | {"outputs": []}))[1]
+    assert "lwan.restore has no effect" in next(unprotected({"lwan.restore": True}, description))[1]
 
 
 @pytest.mark.parametrize(("device_class", "sent"), [("awning", b"OFF;ON;OFF;"), ("garage", b"ON;")])

@@ -1,10 +1,11 @@
-"""Names the entities of a driver that Home Assistant will not get as they are declared, or that a limit misses."""
+"""Names the entities of a driver that Home Assistant will not get as they are declared, and unused settings."""
 
 from collections.abc import Collection, Iterator, Mapping
 
 import orjson
 
 from kube32.client.api import ApiClient, ApiError
+from kube32.client.cluster import Cluster
 from kube32.client.devices import RemoteDevice
 from kube32.console.errors import UserError
 from kube32.console.findings import Finding, device_warning
@@ -16,11 +17,13 @@ from kube32.formats.spelling import quoted, unknown
 from kube32.model import outputs as model_outputs
 from kube32.model.entities import TYPES, Description, is_valid_member
 from kube32.model.objects import Obj, name_of, spec_of
+from kube32.project import output_settings
 from kube32.rules.catalog import known
 from kube32.rules.model import RuleSet
 from kube32.rules.words import Words
 
 _CHOICES: Obj = load("entities.yaml")["choices"]
+_LEVELS = ("initial", "restore")
 _LEAST_STEP, _LONGEST_TEXT = 0.001, 255  # in Home Assistant
 
 
@@ -86,7 +89,7 @@ def unrestored(config: Obj, description: Obj) -> Iterator[str]:
 
 def unserved(description: Obj) -> Iterator[str]:
     """The entities of a compiled driver that a user can turn on, but that are not outputs or parts of them."""
-    if plain := _plain_entities(description):
+    if plain := model_outputs.unserved_in(description):
         listed = ", ".join(f'"{name}"' for name in plain)
         yield (
             f"time limits, blocks and restore do not apply to {', '.join(plain)}; "
@@ -100,40 +103,38 @@ def unserved(description: Obj) -> Iterator[str]:
         yield f"restore leaves out {', '.join(omitted)}; add #define OUTPUT_FEATURES {listed}"
 
 
-def _plain_entities(description: Obj) -> list[str]:
-    further = model_outputs.further(description.get("entities", {}))
-    return [name for name in further if name not in description.get("outputs", ())]
-
-
 def unprotected(config: Obj, description: Obj) -> Iterator[peer_checks.Problem]:
-    """The outputs that a setting leaves out, and the settings that name no output."""
-    main, named = model_outputs.main_of(description), description.get("outputs", [])
-    outputs = [*[main] * (main == model_outputs.MAIN), *named]
+    """The outputs that `initial` or `restore` leaves out, and such settings that name no output."""
+    main, outputs = model_outputs.main_of(description), model_outputs.names_in(description)
     for key in config:
         owner, _, setting = key.partition(".")
         is_known = setting_key(owner) in map(setting_key, outputs) or (owner == model_outputs.ALL and outputs)
-        if setting_key(setting) in model_outputs.SETTINGS and not is_known:
+        if setting_key(setting) in _LEVELS and not is_known:
             yield key, f"the setting {key} has no effect: {unknown('output', owner, outputs, 'the driver')}"
     settings = {setting_key(key): value for key, value in config.items()}
-    for key in model_outputs.SETTINGS:
+    for key in () if main else _LEVELS:
         left_out = [
-            name
-            for name in named
-            if key not in model_outputs.settings_of(settings, name, is_main=name == main)
+            name for name in outputs if key not in model_outputs.settings_of(settings, name, is_main=False)
         ]
-        if key in settings and left_out and (key == "max-on-s" or not main):
+        if key in settings and left_out:
             yield (
                 key,
                 f"{key} leaves out {', '.join(left_out)}; write all.{key} for every output, "
-                f"or name those that you mean, as in {main or left_out[0]}.{key}",
+                f"or name those that you mean, as in {left_out[0]}.{key}",
             )
-    plain = _plain_entities(description)
-    if plain and settings.keys() & {"max-on-s", "all-max-on-s"}:
-        yield (
-            "max-on-s",
-            f"max-on-s leaves out {', '.join(plain)}, which the driver does not serve as outputs; "
-            "use @driver.outputs in Python or OUTPUT_ENTITIES in C, or write on.max-on-s",
-        )
+
+
+async def check_limits(cluster: Cluster, device: Obj) -> None:
+    """For a running driver whose source did not tell its outputs. Raises UserError."""
+    config = spec_of(device).get("config", {})
+    if not (spec_of(device).get("image") and any(map(output_settings.is_limit, config))):
+        return
+    try:
+        description = await RemoteDevice(cluster.client, device).description()
+    except (ApiError, OSError):
+        return
+    for _, problem in output_settings.faulty_limits(config, description):
+        raise UserError(f"device/{name_of(device)} runs, but {problem}", 1)
 
 
 def missing_output(name: str, descriptions: Mapping[str, Obj]) -> str:

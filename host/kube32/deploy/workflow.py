@@ -148,6 +148,7 @@ async def settle(
     elif done["kind"] == "Device":
         await rollout.wait_for_driver(cluster, done, translate)
         cluster.findings.extend(await entity_checks.warnings(cluster.client, done))
+        await entity_checks.check_limits(cluster, done)
     if not quiet:
         print(f"next: {await _next(cluster, plan, done)}", flush=True)
 

@@ -56,6 +56,20 @@ def main_of(description: Obj) -> str:
     return "mode" if is_climate and "mode" in description.get("outputs", ()) else ""
 
 
+def names_in(description: Obj) -> list[str]:
+    """All outputs, with MAIN first."""
+    return [*[MAIN] * (main_of(description) == MAIN), *description.get("outputs", ())]
+
+
+def unserved_in(description: Obj) -> list[str]:
+    """The entities that a user can turn on, but that are not outputs."""
+    return [
+        name
+        for name in further(description.get("entities", {}))
+        if name not in description.get("outputs", ())
+    ]
+
+
 def settings_of(config: Obj, name: str, *, is_main: bool) -> Obj:
     """The SETTINGS that apply to one output. The keys of `config` are those of `setting_key`."""
     prefixes = [f"{ALL}-", *[""] * is_main, setting_key(f"{name}-")]  # in rising precedence

@@ -144,7 +144,7 @@ async def _addressed(device: RemoteDevice, name: str, word: str) -> tuple[dict[s
     description = await device.description()
     owner, dot, output = name.partition(".")
     actions, main = description["actions"], model_outputs.main_of(description)
-    names = [*[main] * (main == model_outputs.MAIN), *description.get("outputs", ())]
+    names = model_outputs.names_in(description)
     if not dot and names and word in ("on", "off", "toggle") and word not in actions:
         if not (output := main):
             raise UserError(

@@ -1,4 +1,4 @@
-"""Finds the values of max-on-s, initial and restore with which a Python driver cannot start, and a missing restore."""
+"""Finds the values of max-on-s, initial and restore that are wrong for a driver, and a missing restore."""
 
 from collections.abc import Iterator, Sequence
 from functools import cache
@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 from kube32.console.findings import Finding, Severity
 from kube32.contract.devices import setting_key
-from kube32.formats.spelling import quoted
+from kube32.formats.spelling import quoted, unknown
 from kube32.model import outputs as model_outputs
 from kube32.model.entities import mapping
 from kube32.model.objects import Obj, name_of, spec_of
@@ -19,7 +19,8 @@ from kube32.project.wanted import Wanted
 if TYPE_CHECKING:
     from kube32.python.program import Program  # slow to import
 
-_LIMIT = "max-on-s"
+_LIMIT = model_outputs.LIMIT
+_MAY_DECLARE_OUTPUTS = {f"kube32.driver.{name}" for name in ("output", "outputs", "action")}
 _TRUE, _FALSE = ("true", "on", "1"), ("false", "off", "0")
 
 
@@ -35,6 +36,50 @@ def check(wanted: Wanted, folder: Path, *, is_dry_run: bool) -> None:
                 wanted.findings.report(place.error(message))
             else:
                 wanted.findings.add(place.warning(message))
+        description = _description_of(device, program)
+        for key, problem in faulty_limits(_config_of(device), description) if description else ():
+            place = lines_of(file).place_of(device, f"spec.config[{key}]")
+            wanted.findings.report(place.error(f"{name_of(device)}: {problem}"))
+
+
+def _description_of(obj: Obj, program: "Program") -> Obj | None:
+    """As far as the source is certain about its outputs."""
+    if obj["kind"] != "Device":
+        return None
+    if program.declarations:
+        return program.declarations.description(obj)
+    return None if program.needs.names & _MAY_DECLARE_OUTPUTS else {"actions": {}}
+
+
+def is_limit(key: str) -> bool:
+    """Whether a key of spec.config is max-on-s or OUTPUT.max-on-s, in any spelling."""
+    return f"-{setting_key(key)}".endswith(f"-{_LIMIT}")
+
+
+def faulty_limits(config: Obj, description: Obj) -> Iterator[tuple[str, str]]:
+    """The key and the problem of each limit that would not cover the outputs that its author expects."""
+    main, outputs = model_outputs.main_of(description), model_outputs.names_in(description)
+    unserved = ", ".join(model_outputs.unserved_in(description))
+    for key in filter(is_limit, config):
+        owner = setting_key(key).removesuffix(_LIMIT).removesuffix("-")
+        if owner not in ("", model_outputs.ALL):
+            if owner not in map(setting_key, outputs) and "." in key:  # pump-max-on-s may be its own
+                yield key, f"{key} limits nothing: {unknown('output', owner, outputs, 'the driver')}"
+        elif unserved:
+            remedy = (
+                "use @driver.outputs in Python or OUTPUT_ENTITIES in C"
+                + f", or write {main}.{_LIMIT}" * bool(main)
+            )
+            yield key, f"{key} cannot limit {unserved}, which the driver does not serve as outputs; {remedy}"
+        elif not outputs:
+            yield (
+                key,
+                f"{key} limits nothing, because the driver declares no output; declare one, or remove it",
+            )
+        elif not owner and main and len(outputs) > 1:
+            others = ", ".join(name for name in outputs if name != main)
+            forms = f"{main}.{_LIMIT} for only the main output, or all.{_LIMIT} to include them"
+            yield key, f"{key} is ambiguous beside the outputs {others}; write {forms}"
 
 
 def _config_of(device: Obj) -> dict[str, str]:
@@ -62,11 +107,9 @@ def _problems(config: dict[str, str], program: "Program") -> Iterator[tuple[str,
     if not (outputs or names_outputs or program.declared_outputs):
         return
     for key, value in config.items():
-        is_limit = key in enforced or setting_key(key.rpartition(".")[2]) == _LIMIT
+        is_time = key in enforced or setting_key(key.rpartition(".")[2]) == _LIMIT
         # The built-in switch has the same parser.
-        if is_limit and (
-            found := device_settings.problem_of({"driver": "switch", "config": {_LIMIT: value}})
-        ):
+        if is_time and (found := device_settings.problem_of({"driver": "switch", "config": {_LIMIT: value}})):
             rule = found[1].removeprefix(_LIMIT).partition(", with ")[0]
             yield key, f"{key} is {quoted(value)}, but{rule}", key in enforced
 

@@ -43,7 +43,8 @@ def _warnings(device: Obj, is_used: Callable[[str], bool]) -> list[Finding]:
     config = spec_of(device).get("config")
     found = []
     for key in map(str, config if isinstance(config, dict) else ()):
-        if key.isprintable() and not is_used(key):  # the API server refuses other keys
+        # The API server refuses keys that are not printable, and output_settings a limit without an output.
+        if key.isprintable() and not is_used(key) and setting_key(key.rpartition(".")[2]) != "max-on-s":
             cause = ", because it declares no output" if setting_key(key) in _OF_OUTPUTS else ""
             message = f"its driver does not use the setting {key}{cause}"
             found.append(device_warning(name_of(device), message, key))
