@@ -11,7 +11,7 @@ from kube32.boards import limits
 from kube32.console.errors import UserError
 from kube32.console.findings import Finding, Findings, Place
 from kube32.contract.devices import DRIVERS
-from kube32.deploy import admission, environment, planning, service_name
+from kube32.deploy import admission, environment, guards, planning, service_name
 from kube32.deploy.entity_checks import missing_output
 from kube32.deploy.fit import board as fit_board
 from kube32.deploy.fit import capacity
@@ -196,6 +196,8 @@ class _Checker:
             )
             self._findings.extend(plan.rules.rule_set.warnings)
             plan.inventory.devices.update((name_of(number), number) for number in plan.rules.numbers)
+            plan.rules_file = file
+            guards.check_limits(plan)
         if plan.rules is None:
             self._add_faulty_devices(file.name)
 

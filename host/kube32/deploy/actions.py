@@ -1,8 +1,11 @@
 """The ordered actions of `deploy` and `remove`. With --plan the list is printed, and otherwise it is run."""
 
 from collections.abc import Awaitable, Callable
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
 
+from kube32.client.api import ApiError
+from kube32.console.errors import UserError
 from kube32.console.findings import Findings
 
 Report = Callable[[str], None]
@@ -36,10 +39,11 @@ class Action:
 
 @dataclass(slots=True)
 class Actions:
-    """The `findings` are shown before anything changes."""
+    """The `findings` are shown before anything changes. The work `after_failure` runs if an action fails."""
 
     items: list[Action] = field(default_factory=list)
     findings: Findings = field(default_factory=Findings)
+    after_failure: list[Work] = field(default_factory=list)
 
     def add(self, run: Work, subject: str = "", detail: str = "", *, is_quiet: bool = False) -> None:
         """Appends an action."""
@@ -53,7 +57,13 @@ class Actions:
     async def run(self, report: Report, shown: Findings) -> None:
         """Stops at the first failure. Raises UserError, ApiError."""
         shown.extend(self.findings)
-        for action in self.items:
-            done = replace(action, detail=await action.run() or action.detail)
-            if action.subject and not action.is_quiet:
-                report(done.describe(is_done=True))
+        try:
+            for action in self.items:
+                done = replace(action, detail=await action.run() or action.detail)
+                if action.subject and not action.is_quiet:
+                    report(done.describe(is_done=True))
+        except (UserError, ApiError, OSError):
+            for work in self.after_failure:
+                with suppress(ApiError, OSError):
+                    await work()
+            raise

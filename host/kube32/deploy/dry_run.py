@@ -32,7 +32,9 @@ def manifests_of(wanted: Wanted) -> list[Obj]:
     rules = wanted.printed_rule_objects()
     wanted.findings.warn(*content.manifest_gaps(wanted))
     layout = page_layout.manifests(wanted, content.devices_of(wanted, rules))
-    return [*objects[:count], *rules, *objects[count:], *layout, *content.manifests_of(wanted, rules)]
+    # The rules' summary comes first, so that each driver knows its guards from its start.
+    ordered = [*rules[:1], *objects[:count], *rules[1:], *objects[count:]]
+    return [*ordered, *layout, *content.manifests_of(wanted, rules)]
 
 
 def check_drivers(project: DeviceProject) -> None:

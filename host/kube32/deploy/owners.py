@@ -42,13 +42,13 @@ def check_devices(plan: Plan, rules: str, options: Options) -> None:
     for step in [] if options.force else plan.steps:
         owner, other_rules = project_of(step.before), rules_of(step.before)
         users = [each for each in plan.inventory.rules_using(step.name) if is_unrelated(each, listed)]
-        if (others := other_owners(step.before, plan.project)) and (step.restarts or other_rules):
+        if (others := other_owners(step.before, plan.project)) and (step.is_edited or other_rules):
             cause = f"belongs to project {others[0]}"
         elif step.may_wait:
             continue
         elif not owner and other_rules not in ("", rules):
             cause = f"is a number of rules/{other_rules}"
-        elif not owner and step.before and step.restarts and users and _is_first_deployment(plan):
+        elif not owner and step.before and step.is_edited and users and _is_first_deployment(plan):
             cause = f"already exists, and rules/{rules_of(users[0])} uses it"
         else:
             continue
@@ -61,7 +61,7 @@ def _has_same_rules(plan: Plan, name: str) -> bool:
     old, new = plan.inventory.summaries[name].get("data", {}), plan.rules.summary["data"]
     numbers = {key for key, device in plan.inventory.devices.items() if rules_of(device) == name}
     steps = [step for step in plan.steps if rules_of(step.manifest)]
-    has_same_numbers = numbers == {step.name for step in steps} and not any(step.restarts for step in steps)
+    has_same_numbers = numbers == {step.name for step in steps} and not any(step.is_edited for step in steps)
     return has_same_numbers and all(old.get(key) == new[key] for key in ("id", SUMMARY_KEY))
 
 

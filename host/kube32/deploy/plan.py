@@ -40,7 +40,7 @@ class Step:
     """A Device or number of the files. `before` is {} if it is new, and `after` is what the API server would store.
 
     `node` is "" if the scheduler will choose it. A Device of pod.yaml `may_wait`:
-    it is deployed even if it cannot start yet.
+    it is deployed even if it cannot start yet. One that `is_outdated` gets the current built-in driver.
     """
 
     manifest: Obj
@@ -50,6 +50,7 @@ class Step:
     node: str
     warnings: tuple[Finding, ...] = ()
     may_wait: bool = False
+    is_outdated: bool = False
 
     @property
     def name(self) -> str:
@@ -57,9 +58,14 @@ class Step:
         return name_of(self.manifest)
 
     @property
+    def is_edited(self) -> bool:
+        """Whether it is new, or gets another spec."""
+        return spec_of(self.before) != spec_of(self.after)
+
+    @property
     def restarts(self) -> bool:
         """Whether it gets a new driver pod."""
-        return spec_of(self.before) != spec_of(self.after)
+        return self.is_edited or self.is_outdated
 
     @property
     def moves(self) -> bool:

@@ -16,11 +16,13 @@ from kube32.deploy import (
     deletions,
     entity_checks,
     environment,
+    guards,
     inventory,
     node_releases,
     owners,
     peer_checks,
     pushed_drivers,
+    restarts,
     secret_plan,
     service_name,
     workloads,
@@ -93,6 +95,7 @@ async def _make(cluster: Cluster, wanted: Wanted, options: Options) -> Plan:
     await service_name.warn_of_conflicts(cluster, plan)
     deletions.add(plan, rules, prune=options.prune)
     owners.check_deletions(plan, rules, options)
+    guards.check_limits(plan)
     joins = bool(plan.program and await workloads.add_changes(cluster, plan, plan.program, options))
     node_releases.check(cluster, plan)
     await _preview_again(cluster, plan, default_pins.grant(plan, wanted))
@@ -113,6 +116,7 @@ async def _make(cluster: Cluster, wanted: Wanted, options: Options) -> Plan:
     await _check_boards(cluster, plan, wanted, options)
     deletions.warn(plan)
     warn_of_unknown_devices(plan)
+    plan.findings.warn(*restarts.warnings(cluster, plan))
     stored = [*found.others, *(step.after for step in plan.steps), *(change.after for change in plan.changes)]
     plan.findings.extend(environment.warnings(wanted, stored))
     plan.findings.extend(settings.expiry_warnings(wanted, found.devices))
@@ -265,7 +269,8 @@ async def _step(cluster: Cluster, plan: Plan, entry: Entry, *, may_wait: bool = 
             raise next(iter(_mistakes_in(entry)), entry.place.error(error.message)) from None
         after = device
     of_server = tuple(device_warning(name_of(device), message) for message in warnings)
-    return Step(device, entry.place, before, after, _node_for(after, before, nodes), of_server, may_wait)
+    node, is_outdated = _node_for(after, before, nodes), restarts.is_replaceable(plan.inventory, before)
+    return Step(device, entry.place, before, after, node, of_server, may_wait, is_outdated)
 
 
 def _mistakes_in(entry: Entry) -> list[UserError]:

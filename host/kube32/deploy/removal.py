@@ -9,7 +9,17 @@ from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
 from kube32.console.errors import UserError
 from kube32.contract import NAMES
-from kube32.deploy import deletions, inventory, lookup, owners, replacing, snapshots, stopping_drivers, values
+from kube32.deploy import (
+    deletions,
+    guards,
+    inventory,
+    lookup,
+    owners,
+    replacing,
+    snapshots,
+    stopping_drivers,
+    values,
+)
 from kube32.deploy import files as deploy_files
 from kube32.deploy import rule_pods as rule_sets
 from kube32.deploy.actions import Actions
@@ -135,6 +145,8 @@ async def actions_for(cluster: Cluster, removal: Removal) -> Actions:
     """What operates the outputs goes first."""
     found, actions = removal.inventory, Actions()
     cluster = replace(cluster, namespace=found.namespace)
+    others = {name: each for name, each in found.summaries.items() if name not in removal.rules}
+    await guards.add_preparations(actions, cluster, found.summaries, others, removal.devices)
     _add_rules(actions, cluster, found, removal.rules)
     _add_others(actions, cluster, found, removal.others)
     await _add_devices(actions, cluster, found, removal.devices)

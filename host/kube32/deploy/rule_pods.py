@@ -11,6 +11,7 @@ from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
 from kube32.console.errors import UserError
 from kube32.contract import NAMES
+from kube32.deploy import guards
 from kube32.deploy.plan import rules_outcome
 from kube32.model.objects import (
     Obj,
@@ -27,7 +28,7 @@ from kube32.operations import rollout
 from kube32.operations.objects import MANAGER
 from kube32.rules import LABEL, Compiled, pod_name
 from kube32.rules.model import RuleSet
-from kube32.rules.objects import PROGRAM_ANNOTATION, unresolved
+from kube32.rules.objects import PROGRAM_ANNOTATION, is_outdated, unresolved
 from kube32.rules.program import encode, id_of
 
 _START_S, _UPDATE_S, _POLL_S = 60, 15, 0.05
@@ -40,6 +41,12 @@ def overview(compiled: Compiled, *, is_deployed: bool = True) -> str:
     if compiled.awaits_nodes and not is_deployed:
         place = "able to run offline if you deploy all the Devices to one node"
     return f"{count} rule{'s' * (count != 1)}, {place}"
+
+
+def detail(compiled: Compiled, earlier_pod: Obj) -> str:
+    """What becomes of the rules' pod, which may be {}, and where they run."""
+    upgrade = " with this release's module" * is_outdated(earlier_pod)
+    return f"{rules_outcome(earlier_pod, compiled.pod)}{upgrade}: {overview(compiled)}"
 
 
 async def run(cluster: Cluster, compiled: Compiled, earlier_pod: Obj, report: Callable[[str], None]) -> None:
@@ -57,7 +64,8 @@ async def run(cluster: Cluster, compiled: Compiled, earlier_pod: Obj, report: Ca
     if not is_kept:
         await cluster.client.apply("Pod", compiled.pod, cluster.namespace, manager=MANAGER)
     status = await _running(cluster, compiled, _UPDATE_S if is_kept and is_true(pod, "Ready") else _START_S)
-    report(f"rules/{name} {rules_outcome(earlier_pod, compiled.pod)}: {overview(compiled)}")
+    await guards.release(cluster, name, summary, compiled.summary)
+    report(f"rules/{name} {detail(compiled, earlier_pod)}")
     _warn_about(cluster, compiled, status, summary)
     await _warn_about_rivals(cluster, compiled.rule_set, project_of(compiled.summary))
 
@@ -101,8 +109,9 @@ async def stop_for_restart(cluster: Cluster, compiled: Compiled) -> None:
 async def stop(cluster: Cluster, name: str) -> None:
     """Deletes the pod and the summary of the rules with this name, but not their numbers."""
     await _delete_pod(cluster, name, releases_outputs=True)
-    if await _part(cluster, "ConfigMap", name):
+    if summary := await _part(cluster, "ConfigMap", name):
         await cluster.client.delete("ConfigMap", pod_name(name), cluster.namespace)
+        await guards.release(cluster, name, summary, {})
 
 
 async def _part(cluster: Cluster, kind: str, name: str) -> Obj | None:

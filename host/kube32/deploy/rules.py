@@ -5,7 +5,7 @@ from pathlib import Path
 
 from kube32.client.cluster import Cluster
 from kube32.console.errors import UserError
-from kube32.deploy import lock, workflow
+from kube32.deploy import guards, lock, workflow
 from kube32.deploy.plan import Options
 from kube32.deploy.rule_pods import stop
 from kube32.formats.spelling import unknown
@@ -15,14 +15,14 @@ from kube32.model.objects import (
 )
 from kube32.project.wanted import Wanted
 from kube32.rules import LABEL
-from kube32.rules.objects import name_in
+from kube32.rules.objects import name_in, read_file
 
 
 async def apply(
     cluster: Cluster, file: Path, options: Options, report: Callable[[str], None] = print
 ) -> None:
     """Returns when the file's rules run. Raises UserError, ApiError."""
-    async with workflow.applied(cluster, Wanted("", rules=file), options, report):
+    async with workflow.applied(cluster, Wanted("", rules=file, rules_text=read_file(file)), options, report):
         pass
 
 
@@ -39,6 +39,9 @@ async def delete(cluster: Cluster, written: str) -> None:
     if name not in names:
         raise UserError(str(unknown("rules", name, names, f"namespace {cluster.namespace}")), 1)
     async with lock.held(cluster, await lock.subject_of_rules(cluster, name)):
+        summaries = {labels_of(each)[LABEL]: each for each in found["ConfigMap"]}
+        others = {key: each for key, each in summaries.items() if key != name}
+        cluster.findings.warn(*await guards.returns(cluster, summaries, others))
         await stop(cluster, name)
         for number in [each for each in found["Device"] if labels_of(each)[LABEL] == name]:
             await cluster.client.delete("Device", name_of(number), cluster.namespace)

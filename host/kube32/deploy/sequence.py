@@ -9,11 +9,13 @@ from kube32.console.errors import UserError
 from kube32.console.findings import Findings
 from kube32.deploy import (
     entity_checks,
+    guards,
     hidden_files,
     notes,
     planning,
     removal,
     replacing,
+    restarts,
     saved_state,
     stale_rules,
     stopping_drivers,
@@ -34,7 +36,6 @@ from kube32.model.rule_sets import rules_of
 from kube32.operations import objects, rollout
 from kube32.operations.push import push
 from kube32.operations.rules import compiling
-from kube32.rules import Compiled
 from kube32.rules.objects import unresolved
 
 # These are applied after the Devices and rules. All other kinds come first, because pods refer to them.
@@ -53,6 +54,7 @@ async def actions_for(cluster: Cluster, plan: Plan, report: Report) -> Actions:
     restarts_rules = plan.rules_outcome == "restarted"
     # Running rules could change a value that has been copied.
     stops_rules_first = plan.deletes_first or (bool(transfers) and restarts_rules)
+    stops_rules_first |= restarts.must_precede_drivers(cluster, plan)
 
     actions.add(partial(_push_modules, cluster, plan))
     actions.add(partial(modules.reserve, cluster, plan))
@@ -69,6 +71,13 @@ async def actions_for(cluster: Cluster, plan: Plan, report: Report) -> Actions:
     for change in last:
         if change.stops_first:
             replacing.add_stop(actions, cluster, found, change, "until the Devices and rules run")
+    await guards.add_preparations(
+        actions, cluster, found.summaries, guards.summaries_after(plan), plan.deleted
+    )
+    announcement = guards.Announcement(cluster, plan, plan.rules) if plan.rules else None
+    if announcement:
+        actions.add(announcement.store)
+        actions.after_failure.append(announcement.withdraw)
     if stops_rules_first:
         removal._add_rules(actions, cluster, found, plan.deleted_rules)
     if stops_rules_first and restarts_rules and plan.rules:
@@ -78,11 +87,11 @@ async def actions_for(cluster: Cluster, plan: Plan, report: Report) -> Actions:
         await removal._add_devices(actions, cluster, found, plan.deleted)
     if plan.plugs_parts and plan.steps:
         actions.add(partial(_plug_parts, cluster, plan, report))
-    _add_devices(actions, cluster, plan, transfers)
+    _add_devices(actions, cluster, plan, transfers, await restarts.effects(cluster, plan))
     if not stops_rules_first:
         removal._add_rules(actions, cluster, found, plan.deleted_rules)
-    if plan.rules:
-        _add_rules(actions, cluster, plan, plan.rules, report)
+    if announcement:
+        _add_rules(actions, cluster, plan, announcement, report)
     actions.add(partial(stale_rules.unmark, cluster, plan))
     if not plan.deletes_first:
         await removal._add_devices(actions, cluster, found, plan.deleted)
@@ -96,6 +105,9 @@ async def actions_for(cluster: Cluster, plan: Plan, report: Report) -> Actions:
     removal._add_shared(actions, cluster, found, plan.project, plan.released)
     actions.findings = notes.without_shown(plan, actions.findings)
     actions.add(partial(notes.record, cluster, plan))
+    for step in plan.steps:  # last, because the rules must run even if this fails
+        if step.name not in plan.descriptions and not (step.may_wait or found.is_down(step.node)):
+            actions.add(partial(entity_checks.check_limits, cluster, step.after))
     return actions
 
 
@@ -139,14 +151,19 @@ async def _plug_parts(cluster: Cluster, plan: Plan, report: Report) -> None:
             report(f"simulated board {node}: plugged {', '.join(parts)}")
 
 
-def _add_devices(actions: Actions, cluster: Cluster, plan: Plan, transfers: dict[str, Transfer]) -> None:
+def _add_devices(
+    actions: Actions, cluster: Cluster, plan: Plan, transfers: dict[str, Transfer], effects: dict[str, str]
+) -> None:
     # Numbers move first, because a second run would not know that they are to follow Devices that have moved.
     steps = sorted(plan.steps, key=lambda step: not (step.moves and rules_of(step.manifest)))
     for step in steps:
         transfer = transfers.get(step.name)
         is_unchanged_number = step.outcome == "unchanged" and bool(rules_of(step.manifest))
+        detail = _outcome(plan, step, transfer)
+        if effect := effects.get(step.name):
+            detail += f", which {effect}"
         apply = partial(_apply_device, cluster, plan, step, transfer)
-        actions.add(apply, f"device/{step.name}", _outcome(step, transfer), is_quiet=is_unchanged_number)
+        actions.add(apply, f"device/{step.name}", detail, is_quiet=is_unchanged_number)
         if step.moves:
             replacing.warn_if_down(actions, plan.inventory, home_of(step.before))
     needed = {*transfers, *(plan.rules.rule_set.devices if plan.rules else ())}
@@ -159,29 +176,40 @@ def _add_devices(actions: Actions, cluster: Cluster, plan: Plan, transfers: dict
             actions.add(partial(_wait_for_device, cluster, plan, step, transfers.get(step.name)))
 
 
-def _outcome(step: Step, transfer: Transfer | None) -> str:
+def _outcome(plan: Plan, step: Step, transfer: Transfer | None) -> str:
     if step.moves:
         value = ""
         if transfer and not transfer.obstacle:
             recovery = transfer._choice and transfer._choice.recovery(transfer.value.noun)
             value = f" with {recovery or transfer.value}"
         return f"moved from {home_of(step.before)} to {step.node or 'another node'}{value}"
+    if step.is_outdated and not step.is_edited:
+        return "restarted with this release's driver"
+    if restarts.has_new_runtime(step):
+        return "restarted with this release's Python runtime"
     if step.before and step.restarts:
         return f"{step.outcome}; its driver restarts"
+    homes = {*map(home_of, plan.inventory.devices.values()), *(each.node for each in plan.steps)}
+    if not step.before and rules_of(step.manifest) and len(homes) > 1:
+        return f"created on node {step.node}"
     return step.outcome
 
 
-async def _apply_device(cluster: Cluster, plan: Plan, step: Step, transfer: Transfer | None) -> str:
+async def _apply_device(cluster: Cluster, plan: Plan, step: Step, transfer: Transfer | None) -> str | None:
     if transfer and transfer._choice:
         choice = await saved_state.hand_over(cluster, plan.inventory, step.before, transfer._choice)
         transfer = replace(transfer, _choice=choice)
     leaves = step.moves and not plan.inventory.is_down(home_of(step.before))
     if leaves:
         await stopping_drivers.prepare(cluster, step.before)
+    if step.is_outdated and not step.moves:
+        await restarts.save_total(cluster, step.before)
     await objects.apply(cluster, step.manifest, step.before)
+    if step.is_outdated and not step.is_edited:
+        await restarts.replace_driver(cluster, plan.inventory.driver(step.name))
     if leaves and is_own_driver(pod := plan.inventory.driver(step.name)):
         await stopping_drivers.wait(cluster, step.before, pod)
-    return _outcome(step, transfer)
+    return _outcome(plan, step, transfer) if step.moves else None
 
 
 async def _wait_for_device(cluster: Cluster, plan: Plan, step: Step, transfer: Transfer | None) -> None:
@@ -199,17 +227,23 @@ async def _wait_for_device(cluster: Cluster, plan: Plan, step: Step, transfer: T
         await values.put_back(cluster, transfer.value)
 
 
-def _add_rules(actions: Actions, cluster: Cluster, plan: Plan, rules: Compiled, report: Report) -> None:
+def _add_rules(
+    actions: Actions, cluster: Cluster, plan: Plan, announcement: guards.Announcement, report: Report
+) -> None:
+    rules = announcement.rules
     name, node = rules.rule_set.name, node_of(plan.rules_pod)
     if plan.rules_outcome == "unchanged" and plan.inventory.is_down(node):
         actions.findings.warn(f"rules/{name} is on node {node}, which is not Ready")
         return
-    detail = f"{plan.rules_outcome}: {rule_sets.overview(rules)}"
-    actions.add(partial(_run_rules, cluster, plan, name, report), f"rules/{name}", detail, is_quiet=True)
+    detail = rule_sets.detail(rules, plan.rules_pod)
+    actions.add(
+        partial(_run_rules, cluster, plan, announcement, report), f"rules/{name}", detail, is_quiet=True
+    )
 
 
-async def _run_rules(cluster: Cluster, plan: Plan, name: str, report: Report) -> None:
+async def _run_rules(cluster: Cluster, plan: Plan, announcement: guards.Announcement, report: Report) -> None:
     """Compiles and reports them, now that the Devices have nodes and their drivers can describe themselves."""
+    name = announcement.rules.rule_set.name
     devices = (await cluster.client.list("Device", cluster.namespace)).items
     descriptions = await compiling.describe(cluster, devices, plan.text)
     try:
@@ -218,7 +252,10 @@ async def _run_rules(cluster: Cluster, plan: Plan, name: str, report: Report) ->
             raise UserError(f"rules/{name}: {problem}", 1)
     except UserError as error:
         await stale_rules.mark(cluster, plan)
-        lines = await stale_rules.consequences(cluster, plan, devices, descriptions)
+        lines = await stale_rules.consequences(
+            cluster, plan, devices, descriptions, await announcement.lasting()
+        )
         raise UserError("\nkube32-cli: ".join([str(error), *lines]), error.code) from None
     cluster.findings.extend(notes.without_shown(plan, compiled.rule_set.warnings))
+    announcement.hand_over()
     await rule_sets.run(cluster, compiled, plan.rules_pod, report)

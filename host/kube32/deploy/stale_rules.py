@@ -42,9 +42,12 @@ async def _annotate(cluster: Cluster, device: str, project: str | None) -> None:
 
 
 async def consequences(
-    cluster: Cluster, plan: Plan, devices: list[Obj], descriptions: Mapping[str, Obj]
+    cluster: Cluster, plan: Plan, devices: list[Obj], descriptions: Mapping[str, Obj], guards: list[str]
 ) -> list[str]:
-    """The lines that follow the error. `devices` and `descriptions` are the current ones."""
+    """The lines that follow the error. `devices` and `descriptions` are the current ones.
+
+    The outputs in `guards` stay off until the new rules run.
+    """
     changed = [step.name for step in plan.steps if step.restarts]
     if not (changed and plan.rules):
         return []
@@ -57,6 +60,7 @@ async def consequences(
 
     previous = _BLOCK.findall(summary.get(SUMMARY_KEY, ""))
     blocked = {output for word in previous for output in _outputs(words, word) if output in endpoints}
+    blocked.update(output for word in guards for output in _outputs(words, word.removesuffix(".on")))
     intended = [each.device for rule in rule_set.rules for each in rule.actions if each.kind == fmt.DO_BLOCK]
     unblocked = {
         output for word in (*previous, *intended) for output in _outputs(words, word) or [word]

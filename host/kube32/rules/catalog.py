@@ -84,7 +84,7 @@ class Known:
     def upgrade_advice(self) -> str:
         """How its driver gets the features of this release."""
         if self.is_built_in:
-            return f"to upgrade a built-in driver, run kubectl delete pod {self.name}-driver and apply again"
+            return f"to upgrade it, deploy its project, or run kubectl delete pod {self.name}-driver and apply again"
         return "deploy it again, with this release's Python library or C template"
 
     def options(self, reading: str) -> list[str]:

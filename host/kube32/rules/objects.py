@@ -14,7 +14,7 @@ from kube32.console.findings import FIRST_ERROR, Errors, Place
 from kube32.contract import NAMES, limits_for
 from kube32.formats.text_files import TextError
 from kube32.formats.user_files import file_at
-from kube32.model.objects import Obj, labels_of, name_of, spec_of
+from kube32.model.objects import Obj, annotation, labels_of, name_of, spec_of
 from kube32.model.projects import COMPONENT, RULES_COMPONENT
 from kube32.model.rule_sets import LABEL, SUMMARY_KEY
 from kube32.rules import reader
@@ -57,6 +57,15 @@ class Compiled:
 def module() -> bytes:
     """The WebAssembly module, compiled from firmware/modules/rules."""
     return files("kube32.rules").joinpath("rules.wasm").read_bytes()
+
+
+def is_outdated(pod: Obj) -> bool:
+    """Whether a stored pod runs the module of another release."""
+    builds = (
+        files("kube32.rules").joinpath(name).read_bytes() for name in ("rules.wasm", "rules-large.wasm")
+    )
+    running = annotation(pod, NAMES.ann_wasm_sha256)
+    return bool(running) and all(running != sha256(build).hexdigest() for build in builds)
 
 
 def _module_and_memory(rule_set: RuleSet) -> tuple[bytes, str]:

@@ -1,0 +1,210 @@
+"""Keeps outputs guarded while their rules change, and releases them when a block is removed.
+
+A driver learns its guards from the rules' ConfigMaps, and keeps a guarded output off until those rules run
+(docs/internals/rules.md).
+"""
+
+import asyncio
+from collections import defaultdict
+from collections.abc import Collection, Iterable
+from contextlib import suppress
+from dataclasses import dataclass
+from functools import partial
+
+from kube32.client.api import ApiError
+from kube32.client.cluster import Cluster
+from kube32.console.errors import UserError
+from kube32.contract import NAMES
+from kube32.contract.devices import REMOVAL
+from kube32.contract.outputs import MOST_GUARD_BYTES, MOST_GUARD_FILES
+from kube32.controllers.devices.guards import guards_in
+from kube32.deploy.actions import Actions
+from kube32.deploy.plan import Plan
+from kube32.model.objects import Obj, is_deleting, name_of
+from kube32.model.outputs import ALL, MAIN
+from kube32.operations.objects import MANAGER
+from kube32.operations.rules import outputs as rule_outputs
+from kube32.operations.rules.outputs import Output
+from kube32.rules import Compiled, pod_name
+
+# A running driver has a new guard within about a second.
+_PROPAGATION_S = 2.0
+_FIRST_PROTOCOL_WITH_GUARDS = 3
+
+
+def _devices_in(words: Iterable[str]) -> set[str]:
+    return {name.partition(".")[0] for word in words for name in word.split(",")}
+
+
+def _blockable(outputs: list[Output], words: Collection[str]) -> list[Output]:
+    """DEVICE.on stands for all outputs of a Device that has no output of that name."""
+    with_main = {output.name for output in outputs if "." not in output.name}
+    found = []
+    for output in outputs:
+        device, _, own = output.name.partition(".")
+        names = {own or MAIN, ALL, *[MAIN] * (device not in with_main)}
+        if any(f"{device}.{name}" in words for name in names):
+            found.append(output)
+    return found
+
+
+async def _read(cluster: Cluster, devices: set[str]) -> list[Output]:
+    """Leaves out the outputs that cannot be read, and those of drivers without guards."""
+    with suppress(ApiError, OSError):
+        outputs = (await rule_outputs.read(cluster, devices))[0] if devices else []
+        return [each for each in outputs if each.report.get("protocol", 0) >= _FIRST_PROTOCOL_WITH_GUARDS]
+    return []
+
+
+async def _unguarded(cluster: Cluster, before: Collection[str], after: Collection[str]) -> list[Output]:
+    """The outputs that the words `before` can block, and those `after` cannot."""
+    outputs = await _read(cluster, _devices_in(word for word in before if word not in after))
+    kept = _blockable(outputs, after)
+    return [output for output in _blockable(outputs, before) if output not in kept]
+
+
+def summaries_after(plan: Plan) -> dict[str, Obj]:
+    """Those of the namespace, by the name of their rules."""
+    kept = {name: each for name, each in plan.inventory.summaries.items() if name not in plan.deleted_rules}
+    return kept | ({plan.rules.rule_set.name: plan.rules.summary} if plan.rules else {})
+
+
+def check_limits(plan: Plan) -> None:
+    """Raises UserError if a driver could not keep all its guards, so that its output would stay off."""
+    own = plan.rules.rule_set.name if plan.rules else ""
+    entries, files = defaultdict[str, list[str]](list), defaultdict[str, set[str]](set)
+    for rules, summary in summaries_after(plan).items():
+        for word in guards_in(summary):
+            for device in _devices_in([word]):
+                entries[device].append(f"{rules}:{word}")
+            for output in word.split(","):
+                files[output].add(rules)
+    for output, named in sorted(files.items()):
+        device = output.partition(".")[0]
+        every = named | files.get(f"{device}.{ALL}", set())
+        if own in every and len(every) > MOST_GUARD_FILES:
+            raise UserError(
+                f"{output.removesuffix(f'.{MAIN}')} would have blocks or interlocks in {len(every)} rules files "
+                f"({', '.join(sorted(every))}), and the limit is {MOST_GUARD_FILES}; merge some of them",
+                file=plan.rules_file,
+            )
+        if own in named and (size := len(" ".join(entries[device]).encode())) > MOST_GUARD_BYTES:
+            raise UserError(
+                f"the blocks and interlocks of {device} take {size} bytes with their names, and the limit is "
+                f"{MOST_GUARD_BYTES}; write block {device}.{ALL}, or shorten the names of the rules or outputs",
+                file=plan.rules_file,
+            )
+
+
+async def returns(
+    cluster: Cluster, summaries: dict[str, Obj], after: dict[str, Obj], deleted: Collection[str] = ()
+) -> list[str]:
+    """Names each suspended "on" that returns once the rules are as in `after`, except on the `deleted` Devices."""
+    old, new = ([word for each in found.values() for word in guards_in(each)] for found in (summaries, after))
+    return [
+        f"{output.name} turns on again: it was on before its block, which is removed"
+        for output in await _unguarded(cluster, old, new)
+        if output.report.get("resumes") and output.name.partition(".")[0] not in deleted
+    ]
+
+
+async def add_preparations(
+    actions: Actions, cluster: Cluster, summaries: dict[str, Obj], after: dict[str, Obj], deleted: list[Obj]
+) -> None:
+    """Call it before the actions that change rules. The `deleted` Devices stop only after those."""
+    names = set(map(name_of, deleted))
+    actions.findings.warn(*await returns(cluster, summaries, after, names))
+    guarded = _devices_in(word for summary in summaries.values() for word in guards_in(summary))
+    actions.add(partial(_cancel_returns, cluster, names & guarded))
+
+
+async def _cancel_returns(cluster: Cluster, devices: set[str]) -> None:
+    for output in await _read(cluster, devices):
+        if output.report.get("resumes"):
+            await output.remote.act({"action": "set", "on": False, "rule": REMOVAL["block"]["rule"]})
+
+
+async def release(cluster: Cluster, rules: str, before: Obj, after: Obj) -> None:
+    """Ends the last verdicts for the guards that a summary has lost. A pod that has stopped cannot do that."""
+    for output in await _unguarded(cluster, guards_in(before), guards_in(after)):
+        with suppress(ApiError, OSError):  # the verdict then lapses
+            await output.remote.act({"action": "release", "rule": "a removed rule", "file": rules})
+
+
+@dataclass(slots=True)
+class Announcement:
+    """The guards that must be stored before the rules are: those of drivers that start, and those of renamed rules."""
+
+    cluster: Cluster
+    plan: Plan
+    rules: Compiled
+    is_pending: bool = False
+    """They are stored, and the rest of the summary is not."""
+
+    @property
+    def _name(self) -> str:
+        return self.rules.rule_set.name
+
+    @property
+    def _earlier(self) -> Obj:
+        return self.plan.inventory.summaries.get(self._name, {})
+
+    @property
+    def _inherited(self) -> set[str]:
+        """The Devices that the deleted rules have guarded."""
+        summaries = self.plan.inventory.summaries
+        return _devices_in(word for name in self.plan.deleted_rules for word in guards_in(summaries[name]))
+
+    @property
+    def _added(self) -> list[str]:
+        urgent = {step.name for step in self.plan.steps if step.restarts} | self._inherited
+        new = [word for word in guards_in(self.rules.summary) if word not in guards_in(self._earlier)]
+        return [word for word in new if _devices_in([word]) & urgent]
+
+    async def store(self) -> None:
+        """Run it before any rules stop and any driver starts."""
+        if not self._added:
+            return
+        self.is_pending = True
+        await self._write(self._added)
+        if _devices_in(self._added) & self._inherited:
+            await asyncio.sleep(_PROPAGATION_S)
+
+    def hand_over(self) -> None:
+        """Call it just before the whole summary is stored."""
+        self.is_pending = False
+
+    async def lasting(self) -> list[str]:
+        """The stored words that outlast a failure. Earlier rules that still run must keep their outputs."""
+        pods = [
+            await self.cluster.found("Pod", pod_name(name)) for name in (self._name, *self.plan.deleted_rules)
+        ]
+        if any(pod and not is_deleting(pod) for pod in pods):
+            return [
+                word for word in self._added if _devices_in([word]).isdisjoint(self.plan.inventory.devices)
+            ]
+        return self._added
+
+    async def withdraw(self) -> None:
+        """Run it after a failure."""
+        if not self.is_pending:
+            return
+        kept = await self.lasting()
+        if kept or self._earlier:
+            await self._write(kept)
+        else:
+            await self.cluster.client.delete("ConfigMap", pod_name(self._name), self.cluster.namespace)
+        if blocked := [word.removesuffix(f".{MAIN}") for word in kept if "," not in word]:
+            self.cluster.findings.warn(
+                f"{', '.join(blocked)} cannot be turned on until the new rules run; deploy again, or release "
+                f"that with kube32-cli{self.cluster.namespace_option} rules delete {self._name}"
+            )
+
+    async def _write(self, added: list[str]) -> None:
+        client, namespace = self.cluster.client, self.cluster.namespace
+        data = {NAMES.rules_guards_key: " ".join([*guards_in(self._earlier), *added])}
+        if self._earlier:
+            await client.patch("ConfigMap", pod_name(self._name), {"data": data}, namespace)
+        else:
+            summary = self.rules.summary | {"data": self.rules.summary["data"] | data}
+            await client.apply("ConfigMap", summary, namespace, manager=MANAGER)
