@@ -116,7 +116,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     memset(rules, 0, sizeof rules);
     utc_minute = minute = previous_minute = is_posted = refused_id = file_check_at_ms = pause_ms = 0;
     clock_offset_ms = is_estimate = 0;
-    unread_levels = settled_levels = 0;
+    unread_levels = settled_levels = foreign_offs = releases_due_at_ms = 0;
+    memset(decisions, 0, sizeof decisions);
     mounted = response = whole("");
     pod_ms = 1, wall_ms = 1774745940000, http_status = 200;
     for (int chunks = 0; size >= 3 && chunks < 24; chunks++) {
@@ -141,7 +142,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
             deliver("", chunk, data[0] % 8 == 4);
             break;
         case 5:
-            http_status = (int32_t[]){200, 503, 400, K32_ERR_TIMEOUT}[data[0] / 8 % 4];
+            http_status = (int32_t[]){200, 503, 400, K32_ERR_TIMEOUT, 202, 409}[data[0] / 8 % 6];
             break;
         case 6:
             wall_ms = (int64_t)(data[0] / 8) * 300007000000;
@@ -155,5 +156,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
             k32_tick(0);
         data += 3 + chunk.length, size -= 3 + chunk.length;
     }
+    if (program.end)
+        k32_stop();
     return 0;
 }

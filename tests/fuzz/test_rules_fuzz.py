@@ -27,10 +27,14 @@ def chunk(operation, data=b"", then_ms=1):
 def report(**readings):
     readings = {"on": True, "pressed": False, "open": False, "value": 21, "humidity_pct": 7e1} | readings
     members = {"ok": True, "at": [{"a": '"'}], "uptime_ms": 9000, "manual_at": readings["presses"]}
+    members |= {"serial": readings["presses"], "stop_serial": 2, "resumes": True, "by": "uid"}
+    members["reason"] = "waiting" if readings["tag"] else "no_verdict"
     return chunk(REPORT, json.dumps(members | {"readings": readings}).encode(), 4096)
 
 
-SEQUENCES = """rules:
+SEQUENCES = """interlocks: [[valve, fan]]
+rules:
+- {while: door.open, then: block pump}
 - {name: cycle, when: button.pressed, then: [valve on for 3s, wait 3s, fan on, wait 1s, fan off]}
 - {while: valve.on or fan.on or cycle.running, then: pump on}
 - {when: door.open, then: [stop cycle, lamp off]}

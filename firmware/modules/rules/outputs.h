@@ -226,6 +226,7 @@ NOINLINE static void apply(uint32_t device) {
     const int may_send = is_fresh || (is_due(last->renew_at_ms) && is_reachable);
     log_refusal(device);
     drop_outranked(device, decisions[device].mode, command.rule);
+    last->was_outdated &= !is_fresh;
     last->mode = mode;
     last->command = command;
     const int is_lit = seen->is_on || seen->resumes || (mode == INTERLOCK && seen->is_fading_out);

@@ -235,8 +235,9 @@ NOINLINE static void request_off(Command command, uint32_t device, int suspends)
 
 // A plain "on" that has arrived during a block lasts only while its rule's state is still true.
 static int is_stale(const Requests *asked) {
-    const int is_wanted = asked->plain.rule && rules[asked->plain.rule - 1].is_wanted;
-    return asked->plain_mode == PLAIN && !asked->has_stood && !asked->is_new && !is_wanted;
+    if (asked->plain_mode != PLAIN || asked->has_stood || asked->is_new)
+        return 0;
+    return !asked->plain.rule || !rules[asked->plain.rule - 1].is_wanted;
 }
 
 // Replaces a stale "on" by one that it has replaced, if that is still wanted.

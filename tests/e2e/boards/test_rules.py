@@ -3,7 +3,6 @@
 import json
 import re
 import signal
-import subprocess
 import time
 from contextlib import suppress
 from urllib.request import Request, urlopen
@@ -15,7 +14,7 @@ from tests.e2e.support.desk import CORE, DEVICES, HARDWARE, Desk
 from tests.unit.rules.rig import EXAMPLE
 
 pytestmark = pytest.mark.both_control_planes
-RELAY, FAN = 4, 5
+RELAY, FAN, LAMP = 4, 5, 7
 POLICIES = "/apis/networking.k8s.io/v1/namespaces/default/networkpolicies"
 
 
@@ -112,9 +111,7 @@ def test_a_stop_ends_a_command_from_before_an_edit_or_a_new_pod(desk, rules):
     desk.cluster.until("the new pod knows the command", lambda: "relay stays on" in rules("list"))
     assert stop() == "rules/rules: cycle stopped\n"
     desk.cluster.cli("devices", "set", "relay", "on")
-    assert "relay stays on: a manual command turned it on" in desk.cluster.cli(
-        "rules", "stop", "cycle", code=None
-    )
+    assert "relay stays on: set by a manual command" in desk.cluster.cli("rules", "stop", "cycle", code=None)
 
 
 def test_a_command_starts_a_sequence(desk, rules):
@@ -130,7 +127,7 @@ rules:
 """
     rules("apply", text)
     assert start("flush", None) == (
-        "rules/rules: flush started; it ends in 1h30m\nkube32-cli: warning: valve stays off: the rule 'dry' blocks it\n"
+        "rules/rules: flush started; it ends in 1h30m\nkube32-cli: warning: valve stays off: blocked by dry\n"
     )
     assert desk.level(RELAY) == 1
     assert "'flush' was not started: it is already running" in start("flush", 1)
@@ -193,25 +190,30 @@ rules:
 """
     rules("apply", text)
     assert (desk.level(RELAY), desk.level(FAN)) == (1, 1)
-    done = subprocess.run(
-        [BIN / "kube32-cli", "devices", "set", "relay", "off"],
-        env=desk.cluster.environment,
-        capture_output=True,
-    )
-    assert b"warning: rule 2 holds relay, and takes it back" in done.stderr
+    assert "held by rule 2; give that rule an override" in devices("set", "relay", "off", code=1)
     devices("set", "fan", "off")
-    becomes(desk, RELAY, 1)
+    assert desk.level(RELAY) == 1
     devices("set", "holiday", "on")
     becomes(desk, RELAY, 0)
     assert "device relay: blocked by away" in devices("set", "relay", "on", code=1)
-    assert devices("describe", "relay").endswith("Decided by:\n  the rule 'away' blocks it\n")
-    assert "a manual command turned it off" in devices("describe", "fan")
+    assert devices("describe", "relay").endswith("Reason:\n  blocked by away\n")
+    assert "set by a manual command" in devices("describe", "fan")
     listed = json.loads(rules("list", None, "-o", "json"))["items"][0]["rules"]
     assert [rule["state"] for rule in listed] == ["active", "overridden", "overridden"]
     assert listed[1]["reason"].endswith("< 25; relay is blocked by away")
     assert (desk.level(RELAY), desk.level(FAN)) == (0, 0)
     rules("delete")
     devices("set", "relay", "on")
+
+
+def test_a_command_stops_a_final_fade(desk, rules, request):
+    desk.create("lamp", driver="light", pins={"pin": LAMP})
+    request.addfinalizer(lambda: desk.send("DELETE", f"{DEVICES}/lamp"))
+    rules("apply", "rules: [{name: dusk, then: [lamp 100%, wait 100ms, lamp off over 30m]}]")
+    assert "it ends in 30m" in desk.cluster.cli("rules", "start", "dusk")
+    desk.cluster.until("the fade has begun", lambda: "lamp fades for" in rules("list"))
+    assert desk.cluster.cli("rules", "stop", "dusk") == "rules/rules: dusk stopped\n"
+    assert desk.send("GET", f"{CORE}/services/lamp/proxy/")[1]["fade_end_at"] == 0
 
 
 def test_rendered_manifests_run_with_kubectl(desk, rules):

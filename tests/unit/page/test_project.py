@@ -107,7 +107,7 @@ def test_any_project_gets_valid_names():
 def test_the_page_words_reasons_as_the_cli_does(read):
     if not shutil.which("node"):
         raise MissingPackages(["nodejs"])
-    summary = content._rules_in(read("true").rule_objects()[-2])
+    summary = content._rules_in(read("true").rule_objects()[0])
     cases = product([0, *Note], [-5, 59_600, 3_605_000, 90_000_000], [0, 1, 255])
     states = [{"fired": index, "why": ["{x}", note, left, 2999, index, index]} for note, left, index in cases]
     script = files("kube32.page").joinpath("web/items.js").read_text(encoding="utf-8")

@@ -112,11 +112,10 @@ def test_mistakes_are_named(location, when, error):
         compiled(f"timezone: Europe/Berlin\n{location}\nrules: [{{when: {when}, then: relay toggle}}]")
 
 
-def test_a_lost_sign_and_two_moments_get_warnings():
+def test_a_lost_sign_gets_a_warning():
     text = file("America/Denver", "{when: at sunset - 5m, until: at 23:00, then: relay on}")
-    sign, period = map(str, compiled(text.replace("-104", "104")).rule_set.warnings)
+    (sign,) = map(str, compiled(text.replace("-104", "104")).rule_set.warnings)
     assert "negative in the west" in sign
-    assert "between sunset - 5m and 23:00" in period
 
 
 def test_rules_take_the_zone_of_their_project(tmp_path):

@@ -1,6 +1,7 @@
 """The rules module and the drivers decide an output in the same way on every node, and across two."""
 
 from collections.abc import Sequence
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -20,6 +21,7 @@ rules:
 - {name: flush, then: pump on for 1h, retrigger: ignore}
 - {name: guarded, if: pump.on, then: pump on for 1s}
 """
+_INTERLOCK = "interlocks: [[pump, dry]]"
 _HALF_DUTY = 32767
 
 
@@ -45,20 +47,37 @@ async def _set(s: Session, name: str, *, is_on: bool) -> Any:
     return await s.send("POST", s.path("Pod", f"{name}-driver", "proxy/"), {"action": "set", "on": is_on})
 
 
-async def _deploy(b: Bench, flag_node: str) -> Sequence[Obj]:
-    """Returns the objects of the rules, once these hold the pump on."""
+async def _expect_reason(s: Session, name: str, *reasons: str) -> None:
+    await s.until(
+        f"{name} to have the reason {' or '.join(reasons)}",
+        lambda: s.send("GET", s.path("Pod", f"{name}-driver", "proxy/")),
+        lambda found: found.code == 200 and found.body.get("reason") in reasons,
+    )
+
+
+async def _compile(b: Bench, flag_node: str, text: str) -> Sequence[Obj]:
+    """Starts the Devices, and returns the objects of the rules."""
     s = b.s
     await b.device("pump", "switch", pins={"pin": b.layout.free[0]})
     await b.device("dry", "flag", nodeName=flag_node)
     for name in ("pump", "dry"):
         await s.wait("Pod", f"{name}-driver", "to be Ready", lambda pod: is_true(pod, "Ready"))
-    compiled = compile_text(_RULES, Path("rules.yaml"), await s.items("Device"))
+    compiled = compile_text(text, Path("rules.yaml"), await s.items("Device"))
     s.expect("the rules are bound to a node", bool(compiled.node), flag_node == b.node)
-    for obj in compiled.objects:
-        await s.call("POST", s.path(obj["kind"]), obj)
+    return compiled.objects
+
+
+async def _deploy(b: Bench, flag_node: str) -> Sequence[Obj]:
+    """Returns the objects of the rules, once these hold the pump on."""
+    s = b.s
+    summary, pod = await _compile(b, flag_node, _RULES)
+    await s.call("POST", s.path("ConfigMap"), summary)
+    await _expect_reason(s, "pump", "no_verdict")
+    s.expect("a command before the rules run", (await _set(s, "pump", is_on=True)).code, 400)
+    await s.call("POST", s.path("Pod"), pod)
     await _expect_rules(s, "active", "idle")
     await _expect_pump(b, 1)
-    return compiled.objects
+    return summary, pod
 
 
 async def _remove(b: Bench, objects: Sequence[Obj]) -> None:
@@ -77,8 +96,9 @@ async def _hold_and_block(b: Bench, flag_node: str) -> None:
     # A forged event only prompts a read, so the block stays idle.
     forged = {"ok": True, "readings": {"on": True}}
     await s.call("POST", f"/apis/kube32.io/v1/namespaces/{s.namespace}/topics/device.dry", forged)
+    refusal = await _set(s, "pump", is_on=False)
     s.expect(
-        "the rule that holds the pump", (await _set(s, "pump", is_on=False)).body.get("held_by"), "frost"
+        "a command against the hold", (refusal.code, "held by frost" in refusal.body["error"]), (400, True)
     )
     await _expect_pump(b, 1)
     await _set(s, "dry", is_on=True)
@@ -95,8 +115,30 @@ async def _hold_and_block(b: Bench, flag_node: str) -> None:
 
 @on_each_board(pods=1)
 async def one_board(b: Bench) -> None:
-    """A hold takes its output back from a manual command, and a block refuses one."""
+    """A missing verdict, a hold and a block each refuse a manual command."""
     await _hold_and_block(b, b.node)
+
+
+@on_each_board(nodes=2, pods=1)
+async def interlock(b: Bench) -> None:
+    """Across two nodes, a manual "on" waits until the rules have turned the other member off."""
+    s = b.s
+    objects = await _compile(b, next(name for name in s.nodes if name != b.node), _INTERLOCK)
+    for obj in objects:
+        await s.call("POST", s.path(obj["kind"]), obj)
+    await _expect_rules(s)
+
+    async def turn_on_again(name: str) -> Any:
+        await _set(s, name, is_on=False)
+        return await _set(s, name, is_on=True)
+
+    for name, level in (("pump", 1), ("dry", 0)):
+        await s.until(
+            f"{name} to wait for its interlock", partial(turn_on_again, name), lambda got: got.code == 202
+        )
+        await _expect_reason(s, name, "manual")
+        await _expect_pump(b, level)
+    await _remove(b, objects)
 
 
 async def _command(s: Session, verb: str, sequence: str) -> Any:
