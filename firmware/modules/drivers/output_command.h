@@ -79,7 +79,7 @@ NOINLINE static const char *command_of_entry(const CommandList *list, const Comm
     if (!takes_time(list, entry))
         members[MEMBER_FOR_S].at = 0;
     const char *error = parse_output_command(&entry->part->state, members, command);
-    const int is_plain = entry != list->entries || !members[MEMBER_FOR_S].at;
+    const int is_plain = entry != list->entries || (!members[MEMBER_FOR_S].at && !members[MEMBER_RULE].at);
     if (entry->level.at || entry->brightness.at || !is_plain || !member_is(members, "\"set\""))
         return error;
     *command = (OutputCommand){0};

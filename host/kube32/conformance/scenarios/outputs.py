@@ -178,6 +178,13 @@ async def guard_through_power_cut(b: Bench) -> None:
     await b.expect_pin(pin, mode="output", level=1)
     await fault_steps.cut_control_plane_power(s)
     await fault_steps.nodes_are_back(s)
+    if b.node == s.side.nodes[0].name:  # a worker keeps running, and has 15 s for its first verdict
+        first = await s.until(
+            "the driver to respond",
+            lambda: s.send("GET", s.path("Pod", "pump-driver", "proxy/")),
+            lambda response: response.code == 200,
+        )
+        s.expect("the first reason after the power cut", first.body["reason"], "no_verdict")
     await _await_reason(s, "pump", "no_verdict")
     await b.expect_pin(pin, mode="output", level=0)
     release = {"action": "release", "rule": "dry run", "file": "well"}
