@@ -15,6 +15,7 @@ NOT_FOR_PEOPLE = {
     NAMES.ann_wasm_sha256,
     NAMES.ann_wasm_stack,
     NAMES.ann_former_uids,
+    NAMES.ann_guards,
     NAMES.ann_pinned_to,
     NAMES.ann_shared_with,
     NAMES.ann_timezone,
