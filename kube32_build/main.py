@@ -31,8 +31,6 @@ from kube32_build.compile import build, emulate, esp, toolchain, xtensa
 from kube32_build.generate import abi, firmware, partitions, types
 from kube32_build.image import signing
 from kube32_build.image.signing import SigningKey
-from kube32_build.measure import budget
-from kube32_build.packaging import release
 
 _PATH = click.Path(path_type=Path)
 
@@ -244,6 +242,8 @@ def show_sizes(
 
 def _show_core(accept: bool) -> None:
     """The core, as it was built for the emulated Xtensa."""
+    from kube32_build.measure import budget
+
     before = budget.accepted()
     now = budget.measured({name: entry["from"] for name, entry in before["stacks"].items()})
     for name, size in xtensa.sizes().items():
@@ -313,6 +313,8 @@ def show_partitions(
 )
 def make_release(output: Path) -> None:
     """Build the wheel, the container image and their checksums."""
+    from kube32_build.packaging import release
+
     _need_linux("release")
     _need_checkout("release")
     for file in release.make(output):

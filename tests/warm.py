@@ -43,7 +43,7 @@ _SERVER.set_forkserver_preload(
         "kube32.project.folder",
         "kube32.deploy.workflow",
         "kube32.deploy.removal",
-        "kube32.project.python.installing",
+        "kube32.project.python.programs",
         "kube32.sim.process",
         "kube32.sim.control_plane",
         "kube32.sim.worker",

@@ -5,7 +5,7 @@ from pathlib import Path
 from kube32.console.findings import FIRST_ERROR, Findings
 from kube32.model.objects import spec_of
 from kube32.project import manifests
-from kube32.project.python import installing, pods, volumes
+from kube32.project.python import pods, programs, volumes
 
 
 def show(folder: Path, findings: Findings) -> None:
@@ -22,7 +22,7 @@ def show(folder: Path, findings: Findings) -> None:
     lines = {
         "modules": ", ".join(plan.script.program.modules),
         "data files": ", ".join(program.settings.files),
-        "size": f"{len(installing.program_of(plan.main))} bytes, compiled and packed",
+        "size": f"{len(programs.program_of(plan.main))} bytes, compiled and packed",
         "memory": requested.pop("memory", spec_of(plan.main).get("memory")),
         "requests": ", ".join(requested),
         "capabilities": ", ".join(

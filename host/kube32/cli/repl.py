@@ -15,7 +15,6 @@ from kube32.client.cluster import Cluster, run_in_cluster
 from kube32.console.errors import UserError
 from kube32.contract import NAMES
 from kube32.model.objects import name_of
-from kube32.operations.repl import evaluate_last, running_pod
 from kube32.system.shell import END_OF_INPUT
 
 _OWN_FRAMES = ('  File "_repl"', '  File "_repl.py"')  # stored programs may have the second
@@ -38,6 +37,7 @@ def repl(context: click.Context, name: str) -> None:
 
 async def _session(cluster: Cluster, name: str) -> int:
     from kube32.operations.python_pods import annotate
+    from kube32.operations.repl import evaluate_last, running_pod
 
     pod, is_used = await running_pod(cluster, name), False
     statements: list[str] = []

@@ -8,7 +8,6 @@ from pathlib import Path
 from typing import TypeVar
 from urllib.parse import urlsplit
 
-from kube32.client import window
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.kubeconfig import ClusterAccess, load_kubeconfig
 from kube32.client.transport import TransportError
@@ -51,6 +50,8 @@ class Cluster:
 
     async def checked(self) -> "Cluster":
         """The cluster with its version. Raises UserError if the control plane is outside the version window."""
+        from kube32.client import window  # slow to import
+
         return replace(self, version=await window.check_control_plane(self.client))
 
     async def found(self, kind: str, name: str) -> Obj | None:

@@ -25,7 +25,7 @@ from kube32.operations.pod_logs import PodLogs
 from kube32.project import folder as project_folder
 from kube32.project import manifests
 from kube32.project import program as project_program
-from kube32.project.python import installing
+from kube32.project.python import programs as python_programs
 from kube32.project.wanted import Wanted
 from kube32.python.packing import archive
 
@@ -45,7 +45,7 @@ class _Version:
 
 def _reloadable(objects: list[Obj]) -> dict[str, Obj]:
     """Those that run Python, by name. A driver that has the program's name is deployed instead."""
-    return {name_of(obj): obj for obj in objects if installing.program_of(obj)}
+    return {name_of(obj): obj for obj in objects if python_programs.program_of(obj)}
 
 
 class Loop:
@@ -144,7 +144,7 @@ class Loop:
             project_program.use_default_objects(program, self._names.setdefault(wanted.project, program.name))
         objects = copy.deepcopy(wanted.objects)
         reloadable = _reloadable(objects)
-        programs = {name: installing.program_of(obj) for name, obj in reloadable.items()}
+        programs = {name: python_programs.program_of(obj) for name, obj in reloadable.items()}
         for obj in reloadable.values():
             if pod := manifests.pod_of(obj):
                 del pod["metadata"]["annotations"][NAMES.ann_python_code]
@@ -152,7 +152,9 @@ class Loop:
                 del obj["spec"]["python"]
         files = {"rules": wanted.rules_text, "secrets": wanted.secrets}
         variables = {
-            name_of(obj): wanted.variables_of(obj) for obj in wanted.objects if installing.program_of(obj)
+            name_of(obj): wanted.variables_of(obj)
+            for obj in wanted.objects
+            if python_programs.program_of(obj)
         }
         return _Version(wanted, programs, [*objects, files, variables, {"page": wanted.page}])
 

@@ -19,7 +19,7 @@ async def warnings(cluster: Cluster, plan: Plan) -> list[str]:
     files = script.program.settings.files if script else {}
     if not (main and main.restarts and files and (claims := deploy_files.claims_in(main.after))):
         return []
-    from kube32.project.python.installing import program_of  # slow to import
+    from kube32.project.python.programs import program_of  # slow to import
     from kube32.python.packing import archive
 
     found = []

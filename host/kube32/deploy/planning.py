@@ -30,7 +30,7 @@ from kube32.deploy import (
 from kube32.deploy.entity_checks import missing_peers
 from kube32.deploy.fit import board, capacity
 from kube32.deploy.inventory import Inventory
-from kube32.deploy.page import layout, planning
+from kube32.deploy.page import changes, layout
 from kube32.deploy.plan import Options, Plan, Step
 from kube32.deploy.safe_edit import modules, store
 from kube32.formats.spelling import unknown
@@ -91,7 +91,7 @@ async def _make(cluster: Cluster, wanted: Wanted, options: Options) -> Plan:
             raise
         owners.check_rules(plan, rules, wanted.rules, options)
     await layout.add(cluster, plan, wanted)
-    await planning.add(cluster, plan, wanted)
+    await changes.add(cluster, plan, wanted)
     await service_name.warn_of_conflicts(cluster, plan)
     deletions.add(plan, rules, prune=options.prune)
     owners.check_deletions(plan, rules, options)
@@ -143,7 +143,7 @@ async def _preview_again(cluster: Cluster, plan: Plan, edited: list[Obj]) -> Non
             )
     if (main := plan.main) and main.manifest in edited:
         main.after = (await workloads.change_for(cluster, plan, main.manifest, main.before)).after
-    await planning.refresh(cluster, plan)
+    await changes.refresh(cluster, plan)
 
 
 def warn_of_unknown_devices(plan: Plan, *, is_complete: bool = False) -> None:

@@ -16,7 +16,7 @@ from kube32.operations.programs import plain_program
 from kube32.operations.push import push
 from kube32.operations.python_pods import annotate, list_if_allowed, pods_running
 from kube32.project import delivery
-from kube32.project.python.installing import RUNTIME_PREFIXES, program_of
+from kube32.project.python.programs import RUNTIME_PREFIXES, program_of
 from kube32.python import runtime
 from kube32.python.packing import archive
 

@@ -24,8 +24,8 @@ from kube32.deploy import (
 from kube32.deploy import rule_pods as rule_sets
 from kube32.deploy.actions import Actions, Report
 from kube32.deploy.change import Change
+from kube32.deploy.page import changes as page_changes
 from kube32.deploy.page import layout, password
-from kube32.deploy.page import planning as page_planning
 from kube32.deploy.plan import Plan, Step
 from kube32.deploy.safe_edit import modules
 from kube32.deploy.values import Transfer
@@ -58,7 +58,7 @@ async def actions_for(cluster: Cluster, plan: Plan, report: Report) -> Actions:
 
     actions.add(partial(_push_modules, cluster, plan))
     actions.add(partial(modules.reserve, cluster, plan))
-    if page := page_planning.Rollout.of(cluster, plan):
+    if page := page_changes.Rollout.of(cluster, plan):
         actions.add(page.read_history)
     replacing.add_destination(actions, cluster, plan)
     for change in sorted(first, key=lambda change: change.kind != "Namespace"):

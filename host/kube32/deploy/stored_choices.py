@@ -10,7 +10,7 @@ from kube32.operations.objects import short_title
 from kube32.operations.programs import plain_program
 from kube32.project import manifests
 from kube32.project.files import DEVICES
-from kube32.project.python import callbacks, installing
+from kube32.project.python import callbacks, programs
 from kube32.project.wanted import Wanted
 from kube32.python.packing import archive
 from kube32.python.program import Program
@@ -32,7 +32,7 @@ async def check(cluster: Cluster, plan: Plan, wanted: Wanted) -> None:
 
 
 async def _problems(cluster: Cluster, program: Program, stored: Obj, after: Obj) -> list[str]:
-    if not installing.program_of(stored):
+    if not programs.program_of(stored):
         return []
     found, title = [], short_title(stored)
     has_umqtt = "umqtt" in program.needs.names and f"{_UMQTT}.py" in program.library
@@ -53,7 +53,7 @@ async def _problems(cluster: Cluster, program: Program, stored: Obj, after: Obj)
 
 
 async def _uses_cluster_broker(cluster: Cluster, stored: Obj) -> bool:
-    code = await plain_program(cluster, installing.program_of(stored))
+    code = await plain_program(cluster, programs.program_of(stored))
     if code is None:  # this user may not read it, but a client for another broker would need a socket
         return not any(map(has_sockets, containers(manifests.pod_of(stored) or {})))
     return b"using the cluster's broker" in archive.module_in(code, f"{_UMQTT}.mpy")
@@ -63,9 +63,9 @@ async def _callbacks_wait(cluster: Cluster, stored: Obj) -> bool:
     """Without the setting, they wait only in a library that runs each callback as a handler."""
     if callbacks.has_setting(stored):
         return True
-    if is_constants_runtime(installing.image_holder(stored).get("image")):  # it has no such library
+    if is_constants_runtime(programs.image_holder(stored).get("image")):  # it has no such library
         return False
-    code = await plain_program(cluster, installing.program_of(stored)) or ""
+    code = await plain_program(cluster, programs.program_of(stored)) or ""
     names = archive.names_in(code)
     if names and "_repl.mpy" not in names:  # the library is part of its runtime
         return True

@@ -10,7 +10,7 @@ import pytest
 
 from kube32.model.programs import as_reference, as_upload, is_plain, reference_of
 from kube32.project import delivery
-from kube32.project.python import installing
+from kube32.project.python import programs
 from tests.e2e.python.cluster import ask, pod_of, write
 from tests.e2e.support.offline_site import Site
 
@@ -77,7 +77,7 @@ def test_rollbacks_offline_starts_backups_and_files_have_the_right_version(
     cluster.until("version 2", lambda: ask(cluster, "app")["seen"][-1] == 2)
 
     assert (
-        as_upload(installing.read(Path(version(tmp_path / "app", 1), "main.py")).packed()).encode()
+        as_upload(programs.read(Path(version(tmp_path / "app", 1), "main.py")).packed()).encode()
         in Path(file).read_bytes()
     )
     cluster.cli("restore", file, "--name", "copy", "--node", "edge")

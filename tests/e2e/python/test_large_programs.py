@@ -14,7 +14,7 @@ from kube32.deploy.fit import board as fit_board
 from kube32.project import delivery
 from kube32.project import folder as project_folder
 from kube32.project.manifests import PodFlags
-from kube32.project.python import installing
+from kube32.project.python import programs
 from kube32.python import program
 from kube32.python.heap import limits as heap_limits
 from kube32.python.packing import archive
@@ -144,7 +144,7 @@ def test_edits_a_power_cut_and_migrations_on_a_devkit(devkit, tmp_path, edits):
         folder = large_project(tmp_path / "app", LARGE, version=version, font_bytes=64 << 10)
         devkit.cli("deploy", folder, "--strict")
         runs(version)
-    assert len(installing.program_of(read(folder).program.main)) > limits_for("board-psram").api_body_bytes
+    assert len(programs.program_of(read(folder).program.main)) > limits_for("board-psram").api_body_bytes
     devkit.kubectl("rollout", "undo", "deployment/app")
     devkit.kubectl("rollout", "status", "deployment/app")
     runs(edits - 1)

@@ -7,7 +7,7 @@ import subprocess
 
 import pytest
 
-from kube32.project.python import installing
+from kube32.project.python import programs
 from kube32.python.packing import archive
 from tests.conftest import BIN, node_program
 from tests.e2e.python.cluster import write
@@ -70,7 +70,7 @@ def test_a_route_that_is_yet_to_be_declared_is_unavailable(tmp_path):
 def test_so_is_the_first_route_also_after_a_reload(tmp_path):
     main = "import time\nfrom kube32 import route\ntime.sleep(5)\nroute('/')(lambda request: 'up')"
     wanted = project(tmp_path / "app", main)
-    code = installing.program_of(wanted.program.main)
+    code = programs.program_of(wanted.program.main)
     for form in (code, archive.for_reload(code, b"salt")):
         app = App(wanted, tmp_path / "node", code=form)
         assert app.request("GET /")[0] == 503
@@ -208,7 +208,7 @@ def test_a_device_that_the_code_does_not_name_leaves_the_program_as_it_is(tmp_pa
     main = "from kube32 import Device\nDevice('water').read()"
     alone = "devices: {water: {driver: ds18b20, pins: {pin: 14}}}"
     first, second = (project(tmp_path / "app", main, settings).program.main for settings in (alone, DEVICES))
-    assert installing.program_of(first) == installing.program_of(second)
+    assert programs.program_of(first) == programs.program_of(second)
 
 
 @pytest.mark.parametrize(

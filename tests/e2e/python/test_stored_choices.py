@@ -11,7 +11,7 @@ from kube32.contract import NAMES
 from kube32.deploy import stored_choices
 from kube32.project import folder as project_folder
 from kube32.project.manifests import PodFlags
-from kube32.project.python import callbacks, installing
+from kube32.project.python import callbacks, programs
 from kube32.python import runtime
 from kube32.python.packing import archive
 from tests.devices import drivers
@@ -135,7 +135,7 @@ def test_a_pod_with_another_runtime_stops_before_its_files_are_converted(own_clu
     own_cluster.control_plane()
     folder = write(tmp_path / "app", {"main.py": "print(1)", "devices.yaml": "storage: true"})
     printed = own_cluster.cli("deploy", folder, "--dry-run")
-    stored = printed.replace(installing.image(), image or installing.image())
+    stored = printed.replace(programs.image(), image or programs.image())
     own_cluster.kubectl("apply", "--server-side", "--field-manager=kube32-cli", "-f", "-", stdin=stored)
     own_cluster.cli("deploy", write(tmp_path / "app", {"main.py": "print(2)"}))
     strategy = own_cluster.get("deployment", "app")["spec"]["strategy"]["type"]

@@ -4,13 +4,13 @@ from tests.support.checking import texts
 from tests.unit.python.socket_rig import SocketPod
 
 from kube32.project.manifests import pod_of
-from kube32.project.python import installing
+from kube32.project.python import programs
 
 
 def start(wanted, **options):
     class Packed(SocketPod):
         def call(self, *arguments):
-            self.files["/python/code"] = installing.program_of(wanted.program.main).encode()
+            self.files["/python/code"] = programs.program_of(wanted.program.main).encode()
             return super().call(*arguments)
 
     return Packed("", memory=128 << 10, env={"DEVICE_ABI": "5"}, **options).run(300)

@@ -9,7 +9,7 @@ from kube32.contract import LIMITS
 from kube32.model.hardware.screen import Screen
 from kube32.project import folder as project_folder
 from kube32.project.manifests import PodFlags, pod_of
-from kube32.project.python import installing
+from kube32.project.python import programs
 from kube32.wasm.abi.files import FileFunctions
 from kube32.wasm.files import FileTable
 from kube32.wasm.mounts import Mount
@@ -33,7 +33,7 @@ class App(Pod):
     def __init__(self, wanted, node, *, screen=None, code=None, quota=None, **options):
         for name in ("python", "files", "tmp"):
             (node / name).mkdir(parents=True, exist_ok=True)
-        (node / "python/code").write_text(code or installing.program_of(wanted.program.main))
+        (node / "python/code").write_text(code or programs.program_of(wanted.program.main))
         claim = [Mount("/volumes/files", node / "files", False, quota, claim=True)] * has_claim(wanted)
         temporary = Mount("/tmp", node / "tmp", False)
         self.table = FileTable(LIMITS, [Mount("/python", node / "python", True), temporary, *claim])

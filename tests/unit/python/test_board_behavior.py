@@ -13,7 +13,7 @@ from tests.unit.python.rig import http_server
 from kube32.console.errors import UserError
 from kube32.project import folder
 from kube32.project.manifests import PodFlags
-from kube32.project.python import installing
+from kube32.project.python import programs
 from kube32.python.heap import limits
 
 pytestmark = pytest.mark.tier("medium")
@@ -161,7 +161,7 @@ def test_requests_resolves_a_relative_redirect_as_cpython_does(read, location):
 
 def test_only_the_default_memory_of_requests_over_a_socket_holds_a_large_body(read):
     program = read("import requests\nprint(requests.get('http://a/').headers)").program.script.program
-    assert installing.default_memory(program, is_device=False) == "128Ki"
+    assert programs.default_memory(program, is_device=False) == "128Ki"
     assert limits.for_code(program, is_device=False) <= 64 << 10
 
 

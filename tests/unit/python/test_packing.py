@@ -13,7 +13,7 @@ from kube32.deploy.fit import sizing
 from kube32.operations import repl as operations_repl
 from kube32.project import folder
 from kube32.project.manifests import PodFlags
-from kube32.project.python import devices, installing
+from kube32.project.python import devices, programs
 from kube32.python.heap import limits, memory
 from kube32.python.packing import archive, library, private_modules
 
@@ -25,7 +25,7 @@ SENSOR = "from kube32 import driver\ndriver.readings(level='m')(lambda: {'level'
 def read(tmp_path):
     def read_program(main, **files):
         write(tmp_path, {"main.py": main} | {f"{name}.py": text for name, text in files.items()})
-        return installing.read(tmp_path / "main.py")
+        return programs.read(tmp_path / "main.py")
 
     return read_program
 
@@ -134,7 +134,7 @@ def test_the_runtime_takes_the_memory_that_the_defaults_assume():
 )
 def test_the_default_memory_covers_the_library(read, main, most_kib):
     program, is_device = read(main), SENSOR in main
-    kib = int(installing.default_memory(program, is_device=is_device).removesuffix("Ki"))
+    kib = int(programs.default_memory(program, is_device=is_device).removesuffix("Ki"))
     if is_device:
         program = devices.form_for({"spec": {}}, program)
     pod = started(program, memory=kib << 10, env=DEVICE)

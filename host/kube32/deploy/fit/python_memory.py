@@ -15,7 +15,7 @@ from kube32.model.objects import Obj
 from kube32.operations import objects
 from kube32.project import delivery, output_settings
 from kube32.project.memory import quantity
-from kube32.project.python import installing
+from kube32.project.python import programs
 from kube32.project.wanted import Wanted
 from kube32.python.heap import limits
 
@@ -97,7 +97,7 @@ def _candidates(nodes: dict[str, Obj], starts: list[sites.Start]) -> list[str]:
 
 def _stored_limit(plan: Plan, pod: PythonPod) -> int | None:
     _, before = _place_of(plan, pod)
-    return installing.limit_of(before | {"kind": pod.obj["kind"]}) or None
+    return programs.limit_of(before | {"kind": pod.obj["kind"]}) or None
 
 
 def _place_of(plan: Plan, pod: PythonPod) -> tuple[str, Obj]:

@@ -20,7 +20,7 @@ from kube32.model.objects import Obj, name_of, spec_of
 from kube32.model.programs import stored_bytes
 from kube32.operations.objects import short_title
 from kube32.project import memory
-from kube32.project.python import devices, installing
+from kube32.project.python import devices, programs
 from kube32.project.wanted import Wanted
 from kube32.python import runtime
 from kube32.python.heap import limits
@@ -46,7 +46,7 @@ class PythonPod:
     @property
     def limit(self) -> int:
         """Its memory limit in bytes."""
-        return installing.limit_of(self.obj)
+        return programs.limit_of(self.obj)
 
     @property
     def title(self) -> str:
@@ -58,7 +58,7 @@ class PythonPod:
         """What it needs of a board beside that which its manifest requests."""
         found = [*of_python(len(runtime.runtime().data), *self.program.needs.pwm)]
         if self.program.is_large:
-            stored = stored_bytes(installing.program_of(self.obj))
+            stored = stored_bytes(programs.program_of(self.obj))
             found += [Need(FLASH, stored), Need(PROGRAM_BYTES, stored)]
             # With a limit of its own, the program may load only some of its modules.
             found.append(Need(PYTHON_CODE, self.program.code_bytes if self.is_default else 0))
@@ -77,7 +77,7 @@ class PythonPod:
 
     def resize(self, size: int) -> None:
         """Sets the limit, and gives a driver the library that fits it."""
-        installing.memory_holder(self.obj)["memory"] = memory.quantity(size)
+        programs.memory_holder(self.obj)["memory"] = memory.quantity(size)
         if self.is_device:
             self.obj["spec"]["python"] = devices.form_for(self.obj, self.program).packed()
 
@@ -131,7 +131,7 @@ def code_for_reload(wanted: Wanted, name: str, code: str, running: Obj) -> str |
     if pod is None or not pod.is_device:
         return code
     limit = memory_limit(spec_of(running)["containers"][0]) or 0
-    minimum = installing.minimum_for(pod.program, is_device=True)
+    minimum = programs.minimum_for(pod.program, is_device=True)
     if pod.is_default and limit < minimum.recommended:
         return None
     return devices.form_for({"spec": {"memory": limit}}, pod.program).packed()

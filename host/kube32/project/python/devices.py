@@ -10,7 +10,7 @@ from kube32.contract.devices import DRIVERS
 from kube32.formats.quantity import parse as parse_quantity
 from kube32.model.objects import Obj, name_of
 from kube32.project import drivers
-from kube32.project.python import callbacks, installing, topics, wiring
+from kube32.project.python import callbacks, programs, topics, wiring
 from kube32.python.analysis import certainty
 from kube32.python.heap import limits
 from kube32.python.program import Program
@@ -39,20 +39,18 @@ def resolve(device: Obj, folder: Path, errors: Errors) -> tuple[Program, list[Fi
     is_reserved = label in DRIVERS and not DRIVERS[label].get("yields_to_image")
     device["spec"]["driver"] = f"{label}-py" if is_reserved else label
     own_lists = topics.lists_in(device)
-    run_program(device, program := installing.read(folder / driver, folder, errors))
+    run_program(device, program := programs.read(folder / driver, folder, errors))
     callbacks.add_setting(device, program)
-    device["spec"].setdefault("memory", installing.default_memory(program, is_device=True))
+    device["spec"].setdefault("memory", programs.default_memory(program, is_device=True))
     findings = wiring.warnings(device, program.needs) + topics.warnings(device, program.needs, own_lists)
     findings = certainty.graded(findings, program.certain_places, errors)
-    findings += drivers.settle_memory(
-        device, name_of(device), installing.minimum_for(program, is_device=True)
-    )
+    findings += drivers.settle_memory(device, name_of(device), programs.minimum_for(program, is_device=True))
     return program, [*findings, *program.warnings]
 
 
 def form_for(device: Obj, program: Program) -> Program:
     """The whole library is preferred, because the REPL may call any of it."""
-    memory = device["spec"].get("memory") or installing.default_memory(program, is_device=True)
+    memory = device["spec"].get("memory") or programs.default_memory(program, is_device=True)
     try:
         limit = int(parse_quantity(str(memory)))
     except ValueError:  # settle_memory refuses it
@@ -82,7 +80,7 @@ def run_program(device: Obj, program: Program) -> None:
     ):
         if not isinstance(spec.get(field, kind()), kind):
             raise UserError(f"{name_of(device)}: {field} must be a {'list' if kind is list else 'mapping'}")
-    spec["image"] = installing.image()
+    spec["image"] = programs.image()
     spec["python"] = form_for(device, program).packed()
     wiring.wire_device(device, needs, program.file)
     named = {name.partition(".")[0] for name in needs.devices}

@@ -15,7 +15,7 @@ from kube32.project import device_file, device_project, drivers, manifests, sock
 from kube32.project import program as project_program
 from kube32.project.files import MANIFEST, files_of
 from kube32.project.modules import Needs, check_name, read_module
-from kube32.project.python import callbacks, devices, installing, topics, volumes, wiring
+from kube32.project.python import callbacks, devices, programs, topics, volumes, wiring
 from kube32.project.source import Project
 from kube32.python import runtime
 from kube32.python.analysis import certainty
@@ -33,7 +33,7 @@ class Script:
     """The Python part of a program."""
 
     program: Program
-    minimum: MinimumMemory = installing.MINIMUM
+    minimum: MinimumMemory = programs.MINIMUM
     own_lists: frozenset[str] = frozenset()
     """As _topics.lists_in, for the manifest as it is written."""
     device_names: tuple[str, ...] = ()
@@ -67,7 +67,7 @@ class Script:
 
     def add_defaults(self, plan: project_program.Program) -> None:
         """Sets what neither the manifest nor an option, also of an earlier deployment, has set."""
-        default = installing.default_memory(self.program, is_device=plan.main["kind"] == "Device")
+        default = programs.default_memory(self.program, is_device=plan.main["kind"] == "Device")
         if pod := manifests.pod_of(plan.main):
             pod["metadata"]["annotations"].setdefault(NAMES.ann_tick_interval, TICK)
             resources = manifests.container_of(pod, plan.name).setdefault("resources", {})
@@ -101,7 +101,7 @@ def _read(
     errors: Errors = FIRST_ERROR,
 ) -> project_program.Program:
     project = Project(folder)
-    program = installing.read(files_of(folder).program or folder / MAIN, errors=errors)
+    program = programs.read(files_of(folder).program or folder / MAIN, errors=errors)
     objects = project.manifests
     if objects and name:
         raise UserError(f"{folder / MANIFEST} already sets the name: omit --name")
@@ -111,7 +111,7 @@ def _read(
             f"{program.file} is a Device's driver: rename it, and name the file as a driver in devices.yaml"
         )
     file = runtime.runtime().file
-    minimum = installing.minimum_for(program, is_device=main.get("kind") == "Device")
+    minimum = programs.minimum_for(program, is_device=main.get("kind") == "Device")
     own_lists = topics.lists_in(main) if main else frozenset()
     script = Script(program, minimum=minimum, own_lists=own_lists, device_names=device_names)
     plan = project_program.Program("", file, *read_module(file), flags, objects, main, False, script)
@@ -132,7 +132,7 @@ def _read(
 
 def _limit_history(deployment: Obj) -> None:
     """Each revision keeps its program in the control plane's module storage."""
-    revisions = _HISTORY_BYTES // len(installing.program_of(deployment))
+    revisions = _HISTORY_BYTES // len(programs.program_of(deployment))
     deployment["spec"].setdefault("revisionHistoryLimit", min(revisions, CONSTANTS.deployment_history))
 
 
@@ -142,7 +142,7 @@ def _run_program(
     container, needs = manifests.container_of(pod, name), program.needs
     annotations = pod.setdefault("metadata", {}).setdefault("annotations", {})
     exits = pod["spec"].get("restartPolicy", "Always") != "Always"
-    container["image"] = installing.image()
+    container["image"] = programs.image()
     annotations.pop(NAMES.ann_wasm_base64, None)
     mount_program(pod["spec"], container)
     annotations[NAMES.ann_python_code] = volumes.attach(pod, name, program).packed(

@@ -12,7 +12,7 @@ from kube32.model.objects import Obj, name_of
 from kube32.project import manifests
 from kube32.project.files import DEVICES
 from kube32.project.left_out import warning_about
-from kube32.project.python import installing
+from kube32.project.python import programs as python_programs
 from kube32.python.analysis import certainty
 from kube32.python.analysis.opens import Open
 from kube32.python.packing import optional
@@ -64,7 +64,11 @@ def keep_versions_apart(obj: Obj, program: Program, stored: Obj) -> None:
     if not (pod and stored and optional.FILESYSTEM in program.library):
         return
     _, root = _paths_of(pod, name_of(obj))
-    if root and installing.image_holder(stored | {"kind": obj["kind"]}).get("image") != installing.image():
+    if (
+        root
+        and python_programs.image_holder(stored | {"kind": obj["kind"]}).get("image")
+        != python_programs.image()
+    ):
         manifests.avoid_rolling_update(obj, is_node_small=True)
 
 
