@@ -2,7 +2,7 @@
 # A rule with a ## comment is listed by `make help-campaigns`, and is phony.
 
 # Long campaigns have no per-test timeout.
-chaos chaos-outputs moves load powercut workday tiny large-modules soak device-soak kill fuzz admission differential kairon-chaos: export PYTEST_TIMEOUT = 0
+chaos chaos-outputs scenarios moves load powercut workday tiny large-modules soak device-soak kill fuzz admission differential kairon-chaos: export PYTEST_TIMEOUT = 0
 
 CHAOS = KUBE32_CHAOS_SECONDS=$(or $(SECONDS),300) KUBE32_CHAOS_PACE=$(PACE) KUBE32_CHAOS_CLOCK=$(CLOCK) KUBE32_CHAOS_SEED=$(or $(SEED),$(shell date +%s))
 chaos: $(VENV)/.test ## Migrations and recovery under random faults (N, SEED, BOARD, CONTROL_PLANE, SECONDS, PACE, CLOCK)
@@ -19,6 +19,10 @@ endif
 
 chaos-outputs: $(VENV)/.test ## Switches under random faults, against a model of their pins (SECONDS, SEED, CONTROL_PLANE, FAULTS; root)
 	$(CHAOS) KUBE32_CHAOS_FAULTS="$(FAULTS)" KUBE32_CONTROL_PLANE=$(CONTROL_PLANE) $(PYTEST) tests/e2e/chaos/outputs -s $(ARGS)
+
+scenarios: $(VENV)/.test ## Generated rules, commands and faults, judged by the recorded pin changes (N, SEED, CONTROL_PLANE, JOBS)
+	KUBE32_SCENARIOS=$(or $(N),520) KUBE32_SCENARIOS_SEED=$(or $(SEED),$(shell date +%s)) KUBE32_CONTROL_PLANE=$(CONTROL_PLANE) \
+		$(PYTEST) -n $(or $(JOBS),4) -rP tests/e2e/chaos/scenarios $(ARGS)
 
 moves: $(VENV)/.test ## Requests at a steady rate while a Service's only pod migrates (N, RATE)
 	KUBE32_STEADY_MOVES=$(or $(N),20) KUBE32_STEADY_DRAINS=3 KUBE32_STEADY_RATE=$(or $(RATE),200) $(PYTEST) tests/e2e/migration/test_no_failed_request.py -s

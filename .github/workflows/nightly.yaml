@@ -27,6 +27,7 @@ jobs:
           - chaos CONTROL_PLANE=firmware SECONDS=3600 PACE=2 CLOCK=0
           - chaos CONTROL_PLANE=simulator SECONDS=3600 PACE=2
           - chaos-outputs SECONDS=1800
+          - scenarios
           - conformance-faults
           - conformance-coverage conformance-mutants
           - mixed test-control-plane

@@ -1,0 +1,1 @@
+"""Generated projects on real clusters, judged by their recorded pin changes (docs/internals/campaigns.md)."""
