@@ -7,6 +7,8 @@ import pytest
 from tests.conftest import BIN
 from tests.patience import PATIENCE_S
 
+pytestmark = pytest.mark.tier("medium")
+
 
 @pytest.mark.parametrize(("unbuffered", "code"), [("", 0), ("1", 1)], ids=["at exit", "while running"])
 @pytest.mark.parametrize("command", ["kube32-cli new hello --lang c", "kube32-build partitions"])

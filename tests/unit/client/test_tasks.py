@@ -9,6 +9,8 @@ import pytest
 
 from kube32.client.tasks import Backoff, Tasks
 
+pytestmark = pytest.mark.tier("medium")
+
 
 async def fail(what: str) -> None:
     raise RuntimeError(what)

@@ -12,6 +12,9 @@ from tests.unit.api.server import Api, make_server
 
 from kube32.contract import RESOURCES, Resource, limits_for
 
+pytestmark = pytest.mark.tier("medium")
+
+
 CORE = "/api/v1/namespaces/default"
 TABLE = {"Accept": "application/json;as=Table;v=v1;g=meta.k8s.io,application/json"}
 PARTIAL = {"Accept": "application/json;as=PartialObjectMetadata;v=v1;g=meta.k8s.io"}

@@ -13,6 +13,9 @@ from tests.unit.build.device.conftest import new_chip
 from kube32.console.errors import UserError
 from kube32.formats import firmware_image
 
+pytestmark = pytest.mark.tier("medium")
+
+
 CP210X = {"vendor": 0x10C4, "product": 0xEA60}
 
 

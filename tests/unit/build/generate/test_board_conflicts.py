@@ -8,6 +8,9 @@ from kube32_build.main import app
 from kube32.boards import catalog, flash_storage
 from kube32.contract import CONSTANTS
 
+pytestmark = pytest.mark.tier("medium")
+
+
 BLANK_OFFSETS = """\
 nvs,     data, nvs,    0x9000,   0x6000
 otadata, data, ota,    ,         0x2000

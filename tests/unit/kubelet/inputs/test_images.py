@@ -15,6 +15,9 @@ from kube32.kubelet.calls.threads import NodeThreads
 from kube32.kubelet.inputs.images import Images
 from kube32.wasm import Engine
 
+pytestmark = pytest.mark.tier("medium")
+
+
 PIN = "kube32.io/wasm-sha256"
 OTHER = '(module (memory 1) (func (export "k32_tick") (param i32)))'
 
