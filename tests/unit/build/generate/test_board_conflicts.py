@@ -138,4 +138,4 @@ def test_a_faulty_board_file_does_not_hide_the_others(tmp_path):
     done = run(tmp_path, "boards")
     listed = [line.split()[0] for line in done.stdout.splitlines()]
     assert "attic" in listed and "devkit" in listed and "broken" not in listed
-    assert done.exit_code == 2 and 'broken.yaml:2: unknown field "flash"' in done.stderr
+    assert done.exit_code == 2 and "broken.yaml:2: unknown field 'flash'" in done.stderr
