@@ -102,7 +102,7 @@ class Front:
             target = _ABSOLUTE.sub("/", target)
         path, mark, query = target.partition("?")
         transport = request.transport
-        if "/proxy" in path and was_reset(transport):
+        if (request.method != "GET" or "/proxy" in path) and was_reset(transport):
             return web.Response(status=503)
         response = await self._dispatch(
             Request(
