@@ -13,8 +13,9 @@ typedef struct {
     uint32_t at, length;
 } Span;
 
-// It is followed by the names of the Devices, the name of the rules' Service, a Source for each series, a
-// Source for each named output, whose `reading` is its path, and the `shown` Sources of privacy.h.
+// It is followed by the names of the Devices, the name of the rules' Service, two Sources for each series, a
+// Source for each named output, whose `reading` is its path, and the `shown` Sources of privacy.h. The second
+// Source of a series has the reading that tells whether its light is on, if it is a brightness.
 typedef struct {
     uint32_t version, is_public, devices, has_rules, series, outputs, shown, rules_id, hidden_rules[2];
     Span html, project, legend;
@@ -37,6 +38,10 @@ __attribute__((noinline, weak)) void read_content(void *into, uint32_t at, uint3
 // The peers are the Devices, and then the rules.
 static void read_peer_name(char into[NAME_BYTES], uint32_t peer) {
     read_content(into, sizeof(Header) + peer * NAME_BYTES, NAME_BYTES);
+}
+
+static uint32_t output_source(uint32_t output) {
+    return 2 * content.series + output;
 }
 
 static uint32_t source_at(uint32_t index) {

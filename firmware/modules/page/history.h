@@ -116,11 +116,19 @@ static void add_sample(uint32_t series, float value) {
     *mean = __builtin_isnan(*mean) ? value : *mean + (value - *mean) / count;
 }
 
+// A light reports the brightness that it remembers or fades to. This is the one that it has.
+static int64_t real_brightness(int64_t reported, Text report, const char *switch_name) {
+    const int64_t level = thousandths_of(member_of(report, "level_pct"));
+    if (level != NO_VALUE && text_is((Text){"on", 2}, switch_name))
+        return level;
+    return text_is(member_of(readings_in(report), switch_name), "false") ? 0 : reported;
+}
+
 static void sample(void) {
     Source source;
     Text report = {"", 0}, readings = report;
     for (uint32_t series = 0, fetched = MAX_DEVICES; series < content.series; series++) {
-        read_source(&source, series);
+        read_source(&source, 2 * series);
         if (source.device != fetched) {
             fetched = source.device;
             fetch(fetched, "/");
@@ -129,10 +137,13 @@ static void sample(void) {
             if (!series)
                 note_driver_clock(report);
         }
-        const int64_t value = thousandths_of(member_of(readings, source.reading));
+        int64_t value = thousandths_of(member_of(readings, source.reading));
         if (value == NO_VALUE)
             continue;
         const int has_pulse = text_is((Text){"on", 2}, source.reading) && was_turned_on(series, report);
+        read_source(&source, 2 * series + 1);
+        if (*source.reading)
+            value = real_brightness(value, report, source.reading);
         add_sample(series, !value && has_pulse ? PULSE : (float)(value / 1000.0));
     }
 }

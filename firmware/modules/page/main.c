@@ -36,7 +36,8 @@ static void relay_response(void) {
     k32_resp_write(buffer, response.length);
 }
 
-// The body has a number for each named output whose own report is wanted too.
+// The body has a number for each named output whose own report is wanted too. The pod's time comes
+// last, so that it is recent.
 static int32_t answer_state(Text body) {
     uint32_t outputs[OUTPUTS_PER_STATE];
     if (body.length > sizeof outputs || body.length % sizeof *outputs)
@@ -63,6 +64,8 @@ static int32_t answer_state(Text body) {
         filter_report(content.devices + outputs[i]);
         relay_response();
     }
+    response.length = format_number(buffer, k32_time_ms());
+    relay_response();
     return 200;
 }
 
@@ -87,7 +90,8 @@ static int32_t answer_command(Text body) {
         return begin_text(404);
     if (!is_manual_command(body))
         return begin_text(400);
-    const int32_t status = begin_text(call(device, "/", body) == 200 ? 200 : 502);
+    // With 202, the output waits for its interlock, which its reason tells.
+    const int32_t status = begin_text(call(device, "/", body) / 100 == 2 ? 200 : 502);
     k32_resp_write(buffer, response.length);
     return status;
 }
@@ -112,7 +116,17 @@ static int has_own_type(Text headers) {
     return 0;
 }
 
-static int32_t answer_operation(Text operation, Text body) {
+// `parameter` is "at=TIME", with the time of the tap on the pod's clock, or empty. A time far ahead is from
+// before a restart or a freeze of this pod.
+static int is_late(Text parameter) {
+    if (!parameter.length)
+        return 0;
+    const int64_t at = text_is(cut(&parameter, '='), "at") ? thousandths_of(parameter) : NO_VALUE;
+    return at == NO_VALUE || __builtin_llabs(k32_time_ms() - at / 1000) > COMMAND_MS;
+}
+
+static int32_t answer_operation(Text query, Text body) {
+    const Text operation = cut(&query, '&');
     const Text credential = cut(&body, '\n');
     const int is_login = text_is(operation, "login"), is_command = text_is(operation, "command");
     const int is_start = text_is(operation, "start"), is_stop = text_is(operation, "stop");
@@ -125,6 +139,8 @@ static int32_t answer_operation(Text operation, Text body) {
     const int is_history = text_is(operation, "history");
     if (!(content.is_public || is_session_key(credential) || (is_history && is_pod_uid(credential))))
         return begin_text(401);
+    if (is_late(query))
+        return begin_text(408);
     if (is_command)
         return answer_command(body);
     if (is_start || is_stop)

@@ -50,7 +50,7 @@ static void fetch_output(uint32_t output) {
     if (output >= content.outputs)
         return;
     Source source;
-    read_source(&source, content.series + output);
+    read_source(&source, output_source(output));
     fetch(source.device, source.reading);
 }
 

@@ -10,9 +10,12 @@ typedef struct {
     uint32_t first, end;
 } Shown;
 
-// The Sources are sorted by response: those of the Devices, and then those of the named outputs.
+// The number of the Sources with the names that a report may give as the cause of a decision.
+#define NAMES 0xFFFFFFFE
+
+// The Sources are sorted by number: the responses of the Devices, those of the named outputs, and then NAMES.
 static Shown shown_of(uint32_t number) {
-    const uint32_t start = content.series + content.outputs;
+    const uint32_t start = output_source(content.outputs);
     Shown shown = {start, start};
     for (uint32_t index = start; index < start + content.shown; index++) {
         uint32_t other;
@@ -25,8 +28,11 @@ static Shown shown_of(uint32_t number) {
     return shown;
 }
 
+// Without any Source, everything is shown.
 __attribute__((noinline)) static int is_shown(Shown shown, Text key, int is_reading) {
     Source source;
+    if (shown.first == shown.end)
+        return 1;
     if (unwrap(&key, '"', '"'))
         for (uint32_t index = shown.first; index < shown.end; index++) {
             read_source(&source, index);
@@ -34,6 +40,13 @@ __attribute__((noinline)) static int is_shown(Shown shown, Text key, int is_read
                 return 1;
         }
     return 0;
+}
+
+// The members that name a cause are "by", "set_by", "held_by" and "blocked_by".
+static int names_hidden_cause(Text key, Text value) {
+    const int is_cause =
+        text_is(key, "\"by\"") || (key.length > 4 && text_is((Text){key.at + key.length - 4, 4}, "_by\""));
+    return is_cause && !is_shown(shown_of(NAMES), value, 0);
 }
 
 static char *append(char *to, Text text, char after) {
@@ -60,18 +73,18 @@ static char *keep_members(char *to, Text members, Shown shown, int are_readings)
         if (has_readings && unwrap(&value, '{', '}')) {
             to = keep_members(append(to, key, ':'), value, shown, 1);
             *to++ = ',';
-        } else if (value.length && is_shown(shown, key, are_readings)) {
+        } else if (value.length && is_shown(shown, key, are_readings) &&
+                   (are_readings || !names_hidden_cause(key, value))) {
             to = append(append(to, key, ':'), value, ',');
         }
     }
     return close_with(to, '}');
 }
 
-// A response without Sources of its own is shown whole.
 __attribute__((noinline)) static void filter_report(uint32_t number) {
-    const Shown shown = shown_of(number);
-    if (shown.first == shown.end)
+    if (!content.shown)
         return;
+    const Shown shown = shown_of(number);
     Text members = cut_json(&response, 0);
     const char *end = unwrap(&members, '{', '}') ? keep_members(buffer, members, shown, 0) : buffer;
     response = (Text){buffer, end - buffer};

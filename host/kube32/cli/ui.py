@@ -5,12 +5,14 @@ import html
 import signal
 import tempfile
 import webbrowser
-from contextlib import ExitStack
+from contextlib import ExitStack, suppress
+from functools import partial
 from pathlib import Path
 
 import click
 
 from kube32.client.cluster import Cluster, run_in_cluster
+from kube32.client.kubeconfig import KubeconfigError, load_kubeconfig
 from kube32.console.errors import UserError
 from kube32.system import files, loop, shell, sockets
 from kube32.system.disk import write_atomic
@@ -31,6 +33,19 @@ def _redirect_to(url: str, cleanup: ExitStack) -> str:
     page = folder / "open.html"
     write_atomic(page, _REDIRECT.format(url=html.escape(url)).encode())
     return page.as_uri()
+
+
+def _locate(cluster: Cluster, kubeconfig: Path | None) -> str:
+    """Follows the cluster to the URL that its context has now, because a simulator may restart on another port."""
+    from kube32.client.http import HttpTransport
+
+    transport = cluster.client.transport
+    assert isinstance(transport, HttpTransport)
+    with suppress(KubeconfigError):  # a stopped simulator may have removed its context
+        access = load_kubeconfig(kubeconfig, context=cluster.context)
+        if access.ssl_context is not None:
+            transport.move_to(access.server)
+    return transport.server
 
 
 @click.command()
@@ -56,7 +71,7 @@ def ui(context: click.Context, port: int, no_browser: bool) -> None:
         for number in (signal.SIGINT, signal.SIGTERM):
             loop.on_signal(number, stop.set)
         about = {"name": cluster.context, "user": cluster.user, "server": cluster.server}
-        server = UiServer(cluster.client)
+        server = UiServer(cluster.client, partial(_locate, cluster, context.obj.kubeconfig))
         with sock, ExitStack() as cleanup:
             try:
                 await server.start(sock, about, cluster.namespace, everywhere=not context.obj.namespace)

@@ -92,6 +92,10 @@ class HttpTransport(Transport):
         """The URL of the API server."""
         return self._base if isinstance(self._base, str) else self._base()
 
+    def move_to(self, base_url: str) -> None:
+        """Sends later requests to another URL. The server must still have a certificate from the same CA."""
+        self._base = base_url.rstrip("/")
+
     def with_token(self, token: str) -> "HttpTransport":
         """Another transport to this server. It shares the TLS settings, including any client certificate."""
         return HttpTransport(

@@ -15,18 +15,18 @@ from kube32.page.format import CONTENT_TYPE
 
 _FOLDERS = (Path(__file__).with_name("web"), Path(__file__).parents[1] / "ui" / "page")
 _STYLES = ("style.css", "readings.css", "projects.css", "phone.css")
-_IMPORT = re.compile(r'^import (\{[^}]*\}) from "\./(\w+\.js)";$', re.MULTILINE)
+_IMPORT = re.compile(r'^import \{[^}]*\} from "\./(\w+\.js)";\n', re.MULTILINE)
 # A section of a style sheet runs from its comment to the next one.
 _UNUSED_STYLE = re.compile(r"^/\*.*\(web UI only\) \*/\n(?:(?!/\*).*\n)*|^/\*.*\*/\n", re.MULTILINE)
+_STYLE_SPACE = re.compile(r";?\s*(\})\s*|\s*([{;,])\s*|(:) ")
 _EXPORT = re.compile(r"^export ((?:async )?(?:function|const) ([\w$]+))", re.MULTILINE)
 
 
 def html_of(project: str) -> str:
     """The page, which shows only the project's name before a login."""
-    modules: dict[str, str] = {}
-    _add_module(modules, "phone.js")
-    script = "\n".join(["const modules = {};", *modules.values()])
+    script = _script()
     style = "\n".join(_UNUSED_STYLE.sub("", _read(name)) for name in _STYLES)
+    style = _STYLE_SPACE.sub(r"\1\2\3", style)
     return Template(_read("phone.html")).substitute(
         project=html.escape(project),
         content_type=CONTENT_TYPE,
@@ -38,6 +38,17 @@ def html_of(project: str) -> str:
     )
 
 
+def script_hash() -> str:
+    """As the page's Content-Security-Policy names it. An open page with another script reloads."""
+    return _hash(_script())
+
+
+def _script() -> str:
+    modules: dict[str, str] = {}
+    _add_module(modules, "phone.js")
+    return "\n".join(modules.values())
+
+
 def _read(name: str) -> str:
     """Without indentation and comment lines."""
     file = next(folder / name for folder in _FOLDERS if (folder / name).exists())
@@ -46,14 +57,14 @@ def _read(name: str) -> str:
 
 
 def _add_module(modules: dict[str, str], name: str) -> None:
-    """Adds an ES module as a block, after those that it imports."""
+    """Adds an ES module after those that it imports. Exports share one scope, so their names must be unique."""
     source = _read(name)
-    for _, imported in _IMPORT.findall(source):
+    for imported in _IMPORT.findall(source):
         if imported not in modules:
             _add_module(modules, imported)
     exported = ", ".join(export for _, export in _EXPORT.findall(source))
-    source = _IMPORT.sub(r'const \1 = modules["\2"];', _EXPORT.sub(r"\1", source))
-    modules[name] = f'{{\n{source}\nmodules["{name}"] = {{ {exported} }};\n}}'
+    source = _IMPORT.sub("", _EXPORT.sub(r"\1", source))
+    modules[name] = f"const {{ {exported} }} = (() => {{\n{source}\nreturn {{ {exported} }};\n}})();"
 
 
 def _hash(text: str) -> str:

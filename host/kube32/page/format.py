@@ -6,6 +6,8 @@ MIN_PASSWORD_BYTES = 8
 MAX_PASSWORD_BYTES = 128
 GUESS_BURST = 5
 GUESS_INTERVAL_S = 30
+COMMAND_MS = 7000
+"""For how long after its tap a command may still be carried out. The web UI has the same limit."""
 
 MAX_DEVICES = 64
 NAME_BYTES = 68

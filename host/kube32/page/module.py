@@ -9,6 +9,7 @@ from typing import ClassVar
 import orjson
 
 from kube32.contract import limits_for
+from kube32.contract.outputs import REASONS
 from kube32.formats import leb128
 from kube32.formats.wasm_module import parse_module
 from kube32.model.objects import Obj
@@ -20,6 +21,8 @@ _NAME = struct.Struct(f"{NAME_BYTES - 1}sx")
 _CODE, _DATA, _DATA_COUNT = 10, 11, 12
 _ARGUMENTS = bytes.fromhex("200020012002")
 _COPY, _INIT, _END, _PASSIVE = b"\xfc\x0a\0\0", b"\xfc\x08", b"\x0b", b"\1"
+_NAMES = 0xFFFF_FFFE  # NAMES in privacy.h
+_BRIGHTNESS = "brightness_pct"
 _GZIP = 16 + zlib.MAX_WBITS
 _GZIP_SYSTEM_AT = 9
 
@@ -29,7 +32,8 @@ class Privacy:
     """What the module of a public page lets through.
 
     `members` has the shown members of each report that is not shown whole, by DEVICE or DEVICE.OUTPUT. A reading is
-    written ".NAME". `hidden_rules` are numbers among the rules that have the id `rules_id`.
+    written ".NAME". `hidden_rules` are numbers among the rules that have the id `rules_id`. If there are
+    `names`, a report may name no other rule, rules file or output as the cause of a decision.
     """
 
     CURRENT_RULES: ClassVar[str] = "1"
@@ -38,6 +42,7 @@ class Privacy:
     members: dict[str, list[str]] = field(default_factory=dict)
     hidden_rules: list[int] = field(default_factory=list)
     rules_id: int = 0
+    names: list[str] = field(default_factory=list)
 
 
 @dataclass(frozen=True, slots=True)
@@ -94,21 +99,32 @@ def _gzip(data: bytes) -> bytes:
     return bytes(packed)
 
 
+def _source(number: int, name: str) -> bytes:
+    return struct.pack("<I", number) + _NAME.pack(name.encode())
+
+
+def _switch_of(device: Obj, reading: str) -> str:
+    """The reading that tells whether the light of a brightness is on, or ""."""
+    switch = reading.removesuffix(_BRIGHTNESS).removesuffix("_") or "on"
+    return switch if reading.endswith(_BRIGHTNESS) and switch in device.get("units", ()) else ""
+
+
 def _segment(content: Content) -> bytes:
     names = [device["name"] for device in content.devices]
     tables = b"".join(_NAME.pack(name.encode()) for name in (*names, content.rules_service))
     for series in content.series:
-        tables += struct.pack("<I", names.index(series["device"])) + _NAME.pack(series["reading"].encode())
+        number = names.index(series["device"])
+        tables += _source(number, series["reading"])
+        tables += _source(number, _switch_of(content.devices[number], series["reading"]))
     outputs = [(at, name) for at, device in enumerate(content.devices) for name in device.get("outputs", ())]
     for device_number, name in outputs:
-        tables += struct.pack("<I", device_number) + _NAME.pack(f"/outputs/{name}".encode())
+        tables += _source(device_number, f"/outputs/{name}")
     privacy, reports = content.privacy, [*names, *(f"{names[at]}.{name}" for at, name in outputs)]
-    shown = [
-        struct.pack("<I", number) + _NAME.pack(member.encode())
-        for number, report in enumerate(reports)
-        for member in privacy.members.get(report, ())
-        if len(member.encode()) < NAME_BYTES
+    members = [
+        (at, member) for at, report in enumerate(reports) for member in privacy.members.get(report, ())
     ]
+    members += [(_NAMES, name) for name in privacy.names]
+    shown = [_source(number, member) for number, member in members if len(member.encode()) < NAME_BYTES]
     tables += b"".join(shown)
     html = bundle.html_of(content.project).encode()
     history = {"stepMs": STEP_MS, "zone": content.zone, "series": content.series}
@@ -120,9 +136,11 @@ def _segment(content: Content) -> bytes:
         "rules": content.rules or None,
         "layout": content.layout,
         "outputsPerState": OUTPUTS_PER_STATE,
+        "reasons": REASONS,
+        "scriptHash": bundle.script_hash(),
     }
     version = zlib.crc32(html + legend + orjson.dumps(project))
-    parts = [_gzip(html), _gzip(orjson.dumps(project | {"version": version})), legend]
+    parts = [_gzip(html), _gzip(orjson.dumps(project | {"contentVersion": version})), legend]
     spans, position = [], _HEADER.size + len(tables)
     for part in parts:
         spans += [position, len(part)]

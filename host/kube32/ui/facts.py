@@ -26,6 +26,7 @@ from kube32.model.objects import (
     spec_of,
     status_of,
     uid_of,
+    version_of,
 )
 from kube32.model.projects import zone_of
 
@@ -163,5 +164,6 @@ def move_item(checkpoint: Obj) -> Item:
         "over": phase in FINAL,
         "message": str(status.get("message") or ""),
         "reasons": [str(b) for b in status.get("blockers") or []],
+        "revision": version_of(checkpoint),
         "created": str(metadata_of(checkpoint).get("creationTimestamp") or ""),
     }

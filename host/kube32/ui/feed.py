@@ -1,11 +1,13 @@
 """What all open pages show: items by kind and id, and every change of them as it happens."""
 
 import asyncio
+from collections import defaultdict
 from collections.abc import AsyncGenerator
 from typing import Any
 
 import orjson
 
+from kube32.ui.deadlines import now_ms
 from kube32.ui.facts import Item
 
 # A page that is this far behind is cut off; it connects again and begins with everything.
@@ -18,6 +20,8 @@ class Feed:
     def __init__(self) -> None:
         self._items: dict[tuple[str, str], Item] = {}
         self._readers: set[asyncio.Queue[bytes | None]] = set()
+        # For each kind that is polled. A poll that began earlier must not overwrite the result of a later one.
+        self.turns: defaultdict[str, asyncio.Lock] = defaultdict(asyncio.Lock)
 
     def put(self, kind: str, name: str, item: Item | None) -> None:
         """Sets an item, or removes it with None."""
@@ -45,6 +49,10 @@ class Feed:
     def has_readers(self) -> bool:
         """Whether a page is open."""
         return bool(self._readers)
+
+    def get(self, kind: str, name: str) -> Item | None:
+        """One item."""
+        return self._items.get((kind, name))
 
     def all(self, kind: str) -> list[Item]:
         """Every item of a kind."""
@@ -77,4 +85,4 @@ class Feed:
 
 def _line(changes: list[dict[str, Any]], *, fresh: bool) -> bytes:
     """One line. With `fresh` the page forgets what it knew before."""
-    return orjson.dumps({"fresh": fresh, "changes": changes}) + b"\n"
+    return orjson.dumps({"fresh": fresh, "changes": changes, "now": now_ms()}) + b"\n"

@@ -43,19 +43,26 @@ Lookup = Callable[[ApiClient, Feed, str], Awaitable[dict[str, Item]]]
 
 async def follow(kind: str, client: ApiClient, feed: Feed, namespace: str) -> None:
     """Keeps the items of one of LOOKUPS while a page is open. Returns if the user may not read them."""
-    lookup, interval_s = LOOKUPS[kind]
+    _, interval_s = LOOKUPS[kind]
     while True:
         if not feed.has_readers:
             await asyncio.sleep(_TICK_S)
             continue
         try:
-            feed.replace(kind, await lookup(client, feed, namespace))
+            await refresh(kind, client, feed, namespace)
         except ApiError as error:
             if error.code == HTTPStatus.FORBIDDEN:
                 return
         except OSError:
             pass  # the page already shows that the cluster is not responding
         await asyncio.sleep(interval_s)
+
+
+async def refresh(kind: str, client: ApiClient, feed: Feed, namespace: str) -> None:
+    """Reads the items of one of LOOKUPS now. Raises ApiError or OSError."""
+    lookup, _ = LOOKUPS[kind]
+    async with feed.turns[kind]:
+        feed.replace(kind, await lookup(client, feed, namespace))
 
 
 async def _rule_sets(client: ApiClient, feed: Feed, namespace: str) -> dict[str, Item]:

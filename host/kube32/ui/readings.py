@@ -1,32 +1,34 @@
 """Polls the drivers of Devices while a page is open, and keeps a short history for its plots."""
 
 import asyncio
-import time
-from contextlib import suppress
+from contextlib import AsyncExitStack, suppress
 from dataclasses import dataclass, field
 from http import HTTPStatus
 
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.devices import RemoteDevice
+from kube32.client.tasks import Tasks
 from kube32.model.cards import card_of
 from kube32.model.devices import problem_of
 from kube32.model.entities import state_of
 from kube32.model.objects import Obj
 from kube32.model.outputs import MAIN
 from kube32.page.format import OUTPUTS_PER_STATE
+from kube32.ui.deadlines import RESULT_S, in_time, now_ms
 from kube32.ui.facts import Item
 from kube32.ui.feed import Feed
 
 _INTERVAL_S = 2.0
 _HISTORY_MS = 300_000
-_CONTROL_KEYS = ("blocked_by", "held_by", "set_by", "manual_at", "off_at", "level_pct", "uptime_ms")
+_OLD_MS = 15_000
+_CONTROL_KEYS = ("reason", "by", "resumes", "off_at", "level_pct", "uptime_ms")
 
 
 @dataclass(slots=True)
 class _Known:
     """`version` identifies the Device's spec. `history` has pairs of Unix milliseconds and readings.
 
-    `reports` has who decides each output, as ui/page/rows.js reads it. The main one is "on".
+    `reports` has the decision about each output, as ui/page/rows.js reads it. The main one is "on".
     """
 
     version: str
@@ -46,59 +48,75 @@ class Readings:
         self._known: dict[str, _Known] = {}
 
     async def run(self) -> None:
-        """Polls until cancelled: all nodes at once, but one driver at a time on each."""
-        while True:
-            devices = {_id_of(device): device for device in self._feed.all("device")}
-            for name in self._known.keys() - devices.keys():
-                del self._known[name]
-                self._feed.put("reading", name, None)
-            nodes: dict[str, list[Item]] = {}
-            for device in devices.values() if self._feed.has_readers else ():
-                nodes.setdefault(device["node"], []).append(device)
-            await asyncio.gather(*map(self._poll, nodes.values()))
-            await asyncio.sleep(_INTERVAL_S if nodes else _INTERVAL_S / 10)
+        """Polls until cancelled: one driver at a time on each node. A node that hangs does not delay the others."""
+        tasks, polls = Tasks(), dict[str, asyncio.Task[None]]()
+        try:
+            while True:
+                devices = {_id_of(device): device for device in self._feed.all("device")}
+                for name in self._known.keys() - devices.keys():
+                    del self._known[name]
+                    self._feed.put("reading", name, None)
+                self._mark_old()
+                polls = {node: poll for node, poll in polls.items() if not poll.done()}
+                nodes = {device["node"] for device in devices.values() if self._feed.has_readers}
+                for node in nodes - polls.keys():
+                    polls[node] = tasks.spawn(self._poll, node)
+                await asyncio.sleep(_INTERVAL_S / 10)
+        finally:
+            await tasks.close()
 
-    async def act(self, namespace: str, name: str, action: Obj) -> Obj:
-        """Sends an action and shows its result at once. Returns who holds the output. Raises ApiError or OSError."""
-        device = next(
-            (d for d in self._feed.all("device") if (d["namespace"], d["name"]) == (namespace, name)), None
-        )
+    async def act(self, namespace: str, name: str, action: Obj, clicked_ms: int) -> None:
+        """Sends an action and shows its result at once. Raises ApiError or OSError."""
+        device = self._feed.get("device", f"{namespace}/{name}")
         if device is None:
             raise ApiError(HTTPStatus.NOT_FOUND, "NotFound", f'device "{name}" not found')
         known = self._known_of(device)
-        async with known.turn:
-            report = await self._remote(device).act(action)
-            if not report["ok"] and not report.get("done"):
-                raise ApiError(HTTPStatus.BAD_GATEWAY, "BadGateway", problem_of(report))
-            known.reports[MAIN] = _control_in(report)
+        async with AsyncExitStack() as stack:
+            async with in_time(clicked_ms):
+                await stack.enter_async_context(known.turn)
+                report = await self._remote(device).act(action)
+            is_done = report["ok"] or report.get("done")
+            # A refusal has no readings. The row must still show the state that has caused it.
             with suppress(ApiError, OSError):
-                await self._read_outputs(device, known, state_of(report), [*action])
-            self._show(device, known, state_of(report), "" if report["ok"] else problem_of(report))
-        return {"heldBy": report.get("held_by")}
+                async with asyncio.timeout(RESULT_S):
+                    shown = report if is_done else await self._remote(device).report()
+                    await self._take(device, known, shown, [*action])
+        if not is_done:
+            raise ApiError(HTTPStatus.BAD_GATEWAY, "BadGateway", problem_of(report))
 
-    async def _poll(self, devices: list[Item]) -> None:
-        for device in devices:
-            known = self._known_of(device)
-            async with known.turn:
-                readings, problem = (
-                    await self._read(device, known) if device["phase"] == "Running" else ({}, "")
-                )
-                self._show(device, known, readings, problem)
+    def _mark_old(self) -> None:
+        for name in self._known:
+            item = self._feed.get("reading", name)
+            if item and now_ms() - item["history"][-1][0] > _OLD_MS:
+                self._feed.put("reading", name, item | {"isOld": True})
 
-    async def _read(self, device: Item, known: _Known) -> tuple[Obj, str]:
+    async def _poll(self, node: str) -> None:
+        for device in self._feed.all("device"):
+            if device["node"] == node:
+                known = self._known_of(device)
+                async with known.turn:
+                    await self._read(device, known)
+        await asyncio.sleep(_INTERVAL_S)
+
+    async def _read(self, device: Item, known: _Known) -> None:
+        if device["phase"] != "Running":
+            self._show(device, known, {}, "")
+            return
         remote = self._remote(device)
         try:
             known.description = known.description or await remote.description()
-            report = await remote.report()
-            known.reports[MAIN] = _control_in(report)
-            await self._read_outputs(device, known, state_of(report), [])
+            await self._take(device, known, await remote.report(), [])
         except ApiError as error:
             is_denied = error.code == HTTPStatus.FORBIDDEN
             denied = "Reading a Device requires RBAC permission for devices/readings or pods/proxy."
-            return {}, denied if is_denied else error.message or str(error)
+            self._show(device, known, {}, denied if is_denied else error.message or str(error))
         except OSError:
-            return {}, "The cluster or the Device's driver is not responding."
-        return state_of(report), "" if report["ok"] else problem_of(report)
+            self._show(device, known, {}, "The cluster or the Device's driver is not responding.")
+
+    async def _take(self, device: Item, known: _Known, report: Obj, commanded: list[str]) -> None:
+        known.reports[MAIN] = _control_in(report)
+        await self._read_outputs(device, known, state_of(report), commanded)
+        self._show(device, known, state_of(report), "" if report["ok"] else problem_of(report))
 
     async def _read_outputs(self, device: Item, known: _Known, readings: Obj, commanded: list[str]) -> None:
         """Reads a few named outputs: first those that have changed, and then those that have waited longest."""
@@ -123,7 +141,7 @@ class Readings:
         )
 
     def _show(self, device: Item, known: _Known, readings: Obj, problem: str) -> None:
-        now = int(time.time() * 1000)
+        now = now_ms()
         known.history = [
             *(sample for sample in known.history if sample[0] > now - _HISTORY_MS),
             (now, readings),
@@ -135,7 +153,7 @@ class Readings:
 
 
 def _control_in(report: Obj) -> Obj:
-    return {key: report[key] for key in _CONTROL_KEYS if key in report} | {"readAt": int(time.time() * 1000)}
+    return {key: report[key] for key in _CONTROL_KEYS if key in report} | {"readAt": now_ms()}
 
 
 def _id_of(device: Item) -> str:

@@ -1,5 +1,6 @@
 """What the page asks the local server for: its files, the feed, logs, and the actions behind its buttons."""
 
+import asyncio
 from collections.abc import AsyncIterable, Awaitable, Callable
 from contextlib import aclosing, suppress
 from http import HTTPStatus
@@ -13,20 +14,21 @@ from kube32.client.api import ApiClient, ApiError
 from kube32.client.board import RemoteBoard
 from kube32.client.polling import followed_log
 from kube32.model.objects import status_of
-from kube32.ui import hardware
+from kube32.ui import hardware, lookups
 from kube32.ui.actions import Actions
+from kube32.ui.deadlines import RESULT_S, in_time, now_ms
 from kube32.ui.feed import Feed
 
 _PAGE = Path(__file__).parent / "page"
 # Lines that say nothing, so that a page notices when this server has gone.
-_PULSE_S = 5.0
+_PULSE_S = 2.0
 _LOG_LINES = "500"
 
 Handler = Callable[[web.Request], Awaitable[web.StreamResponse]]
 
 
-def routes(client: ApiClient, feed: Feed, actions: Actions) -> list[web.RouteDef]:
-    """Every path of the server with its handler."""
+def routes(client: ApiClient, feed: Feed, actions: Actions, shown_namespace: str) -> list[web.RouteDef]:
+    """Every path of the server with its handler. `shown_namespace` is "" for all."""
 
     async def follow(request: web.Request) -> web.StreamResponse:
         async with aclosing(feed.lines(_PULSE_S)) as lines:
@@ -44,7 +46,8 @@ def routes(client: ApiClient, feed: Feed, actions: Actions) -> list[web.RouteDef
         to = wanted.get("to", "")
         if not isinstance(to, str):
             raise web.HTTPBadRequest(text='"to" must be the name of a node')
-        return await actions.move(request.match_info["namespace"], request.match_info["name"], to)
+        async with in_time(_clicked_ms(request)):
+            return await actions.move(request.match_info["namespace"], request.match_info["name"], to)
 
     async def watch_board(request: web.Request) -> web.StreamResponse:
         node, devices = request.match_info["name"], []
@@ -56,22 +59,32 @@ def routes(client: ApiClient, feed: Feed, actions: Actions) -> list[web.RouteDef
 
     async def operate_board(request: web.Request) -> None:
         board = RemoteBoard(client, request.match_info["name"])
-        await hardware.send_input(board, request.match_info["input"], (await _body(request)).get("value"))
+        value = (await _body(request)).get("value")
+        async with in_time(_clicked_ms(request)):
+            await hardware.send_input(board, request.match_info["input"], value)
 
-    async def operate_device(request: web.Request) -> object:
-        return await actions.readings.act(
-            request.match_info["namespace"], request.match_info["name"], await _body(request)
-        )
+    async def operate_device(request: web.Request) -> None:
+        namespace, name = request.match_info["namespace"], request.match_info["name"]
+        await actions.readings.act(namespace, name, await _body(request), _clicked_ms(request))
 
     async def operate_sequence(request: web.Request) -> None:
         if not isinstance(name := (await _body(request)).get("name"), str):
             raise web.HTTPBadRequest(text='"name" must be the name of a sequence')
-        pod = await client.get("Pod", request.match_info["name"], request.match_info["namespace"])
         operate = rules.start if request.match_info["verb"] == "start" else rules.stop
-        await operate(client, pod, name)
+        async with in_time(_clicked_ms(request)):
+            pod = await client.get("Pod", request.match_info["name"], request.match_info["namespace"])
+            await operate(client, pod, name)
+        # The button is pending until this responds, so it then has its new meaning.
+        with suppress(ApiError, OSError):
+            async with asyncio.timeout(RESULT_S):
+                await lookups.refresh("rules", client, feed, shown_namespace)
 
     def on_node(act: Callable[[str], Awaitable[None]]) -> Handler:
-        return _action(lambda request: act(request.match_info["name"]))
+        async def operate_node(request: web.Request) -> None:
+            async with in_time(_clicked_ms(request)):
+                await act(request.match_info["name"])
+
+        return _action(operate_node)
 
     return [
         web.get("/", _file),
@@ -115,6 +128,13 @@ async def _body(request: web.Request) -> dict[str, object]:
     if not isinstance(body, dict):
         raise web.HTTPBadRequest(text="the body is not a JSON object")
     return body
+
+
+def _clicked_ms(request: web.Request) -> int:
+    try:
+        return int(request.query.get("at", now_ms()))
+    except ValueError:
+        raise web.HTTPBadRequest(text='"at" must be a time in milliseconds') from None
 
 
 def _told(handler: Handler) -> Handler:

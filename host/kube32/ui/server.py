@@ -1,11 +1,13 @@
 """The local server of the page. It listens on the loopback address only."""
 
 import socket
+from collections.abc import Callable
 
 from aiohttp import web
 
 from kube32.client.api import ApiClient
 from kube32.client.tasks import Tasks
+from kube32.contract.outputs import REASONS
 from kube32.system.sockets import check_no_overlap
 from kube32.ui.actions import Actions
 from kube32.ui.facts import Item
@@ -25,11 +27,13 @@ def listen(port: int) -> socket.socket:
 
 
 class UiServer:
-    """The page of one cluster. `address` lets one browser in."""
+    """The page of one cluster. `address` lets one browser in. `locate` is as for Watches."""
 
-    def __init__(self, client: ApiClient) -> None:
+    def __init__(self, client: ApiClient, locate: Callable[[], str]) -> None:
         self._client = client
+        self._locate = locate
         self._feed = Feed()
+        self._feed.put("reasons", "", dict(REASONS))
         self._background = Tasks()
         self._runner: web.AppRunner | None = None
         self._actions: Actions | None = None
@@ -45,11 +49,11 @@ class UiServer:
         await self._client.list("Pod", rights.namespace, metadata_only=True)
         may = {"move": rights.move, "cordon": rights.cordon}
         about = {**about, "namespace": rights.namespace, "may": may}
-        watches = Watches(self._client, self._feed, rights, about)
+        watches = Watches(self._client, self._feed, rights, about, self._locate)
         self._actions = Actions(self._client, self._feed, watches)
         gate = Gate(sock.getsockname()[1])
         app = web.Application(middlewares=[gate.check])
-        app.add_routes(routes(self._client, self._feed, self._actions))
+        app.add_routes(routes(self._client, self._feed, self._actions, rights.namespace))
         app.on_response_prepare.append(add_headers)
         self._runner = web.AppRunner(
             # Who follows a quiet log and leaves, leaves nothing open.

@@ -14,14 +14,22 @@ from kube32.ui.feed import Feed
 from kube32.ui.rights import Rights
 from kube32.ui.usage import follow_usage
 
-_PULSE_S = 3.0
+_PULSE_S = 2.0
+# After this time without a response, the page is marked as stale. A busy board may still respond.
+_SLOW_S = 5.0
 _PATIENCE_S = 10.0
 
 
 class Watches:
-    """The nodes, pods, Devices and moves that the user may see. `about` is what the page says of the cluster."""
+    """The nodes, pods, Devices and moves that the user may see. `about` is what the page says of the cluster.
 
-    def __init__(self, client: ApiClient, feed: Feed, rights: Rights, about: facts.Item) -> None:
+    `locate` is called while the cluster is lost. It points the client at the cluster's present URL, and returns that.
+    """
+
+    def __init__(
+        self, client: ApiClient, feed: Feed, rights: Rights, about: facts.Item, locate: Callable[[], str]
+    ) -> None:
+        self._locate = locate
         self._client = client
         self._feed = feed
         self._about = about
@@ -43,7 +51,10 @@ class Watches:
             if kind == "Checkpoint" and not facts.is_move(obj):
                 return
             item = None if event == "DELETED" else item_of(obj)
-            self._feed.put(shown_as, "/".join(key_of(obj)), item)
+            name = "/".join(key_of(obj))
+            if kind == "Checkpoint" and item and (known := self._feed.get(shown_as, name)):
+                item["revision"] = known["revision"]  # the first one tells when the move began
+            self._feed.put(shown_as, name, item)
             if kind == "Checkpoint" and (item is None or item["over"]):
                 self._ended(key_of(obj), item)
 
@@ -68,16 +79,27 @@ class Watches:
         try:
             lost = True
             while True:
-                trouble = await self._trouble()
+                slow = asyncio.get_running_loop().call_later(_SLOW_S, self._tell, self._silence())
+                try:
+                    trouble = await self._trouble()
+                finally:
+                    slow.cancel()
                 if trouble:
                     lost = True
+                    self._about["server"] = self._locate()
                 elif lost:
                     lost = False
                     await self._follow()
-                self._feed.put("cluster", "", {**self._about, "trouble": trouble})
+                self._tell(trouble)
                 await asyncio.sleep(_PULSE_S)
         finally:
             await self._following.close()
+
+    def _tell(self, trouble: str) -> None:
+        self._feed.put("cluster", "", {**self._about, "trouble": trouble})
+
+    def _silence(self) -> str:
+        return f"{self._about['server']} is not responding"
 
     async def _follow(self) -> None:
         await self._following.close()
@@ -106,5 +128,5 @@ class Watches:
         except ApiError as error:
             return f"{self._about['server']} returned an error: {error}"
         except OSError:
-            return f"{self._about['server']} is not responding"
+            return self._silence()
         return ""

@@ -274,7 +274,7 @@ async def operate_tank(page, house):
     await page.click("dialog[open] button[value=yes]")
     house.turns("control", FEEDER_PIN, True)
     await page.reads(f"{FEEDING} .note", " left")
-    await page.reads(f"{row('feeder', 'on')} .note", "turned on by feeding · off in ")
+    await page.reads(f"{row('feeder', 'on')} .note", "set by Feed now · off in ")
 
 
 @pytest.mark.parametrize("client", ["chromium", "webkit", "web UI"])

@@ -112,6 +112,12 @@ class Page:
         """Waits until the first element of a selector shows this text."""
         await self.until(f"document.querySelector({selector!r})?.innerText.includes({text!r})")
 
+    async def until_ready(self, selector: str) -> None:
+        """Waits until an element takes input: it is not disabled, and has no pending or recent command."""
+        await self.until(
+            f"document.querySelector({selector!r})?.matches(':not(:disabled, [aria-busy=true])')"
+        )
+
     async def middle(self, selector: str) -> tuple[float, float]:
         """Where the middle of an element is, once it is there and stands still."""
         box = f"JSON.stringify(document.querySelector({selector!r})?.getBoundingClientRect())"
@@ -132,6 +138,7 @@ class Page:
         A live update can move the element after it was measured, so a press that misses is repeated.
         """
         for _ in range(PRESS_ATTEMPTS):
+            await self.until_ready(selector)
             at = await self.middle(selector)
             await self.run(_CHECK_PRESS % selector)
             await self._mouse("mousePressed", at)

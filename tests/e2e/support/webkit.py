@@ -22,7 +22,7 @@ ENTER = "\ue007"
 class WebKitPage:
     """It has the methods of Chromium's Page that the tests of both engines use."""
 
-    until, reads = Page.until, Page.reads
+    until, until_ready, reads = Page.until, Page.until_ready, Page.reads
 
     def __init__(self, http, url):
         self._http, self._url, self.errors = http, url, []
@@ -55,7 +55,7 @@ class WebKitPage:
         return await self.call("POST", "/execute/sync", script=f"return ({script})", args=[])
 
     async def _element(self, selector):
-        await self.until(f"document.querySelector({selector!r})?.matches(':not(:disabled)')")
+        await self.until_ready(selector)
         return (
             f"/element/{(await self.call('POST', '/element', using='css selector', value=selector))[ELEMENT]}"
         )
@@ -68,6 +68,7 @@ class WebKitPage:
             await self.call("POST", f"{element}/click")
             with suppress(Navigated):
                 if await self.run("window.clickMissed"):
+                    await asyncio.sleep(0.1)  # a page ignores a second click in the same place for a moment
                     continue
             return
         raise AssertionError(f"{selector} receives no click: it is disabled, or it moves")

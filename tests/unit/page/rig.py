@@ -33,7 +33,7 @@ class Rig:
     def __init__(
         self, *, is_public=False, series=(AIR, HEATER), password=PASSWORD, saved=None, seed=1, wasm=None
     ):
-        devices = [{"name": "air"}, {"name": "heater", "outputs": ["fan", "pump"]}]
+        devices = [{"name": "air"}, {"name": "heater", "outputs": ["fan", "pump"], "units": ["on", "fan"]}]
         content = module.Content(
             "shed",
             is_public,

@@ -13,10 +13,11 @@ from tests.unit.page.rig import AIR, HEATER, PASSWORD, TIMEOUT, UID, Rig, report
 from kube32.contract import limits_for
 from kube32.model.footprint import pool_overhead
 from kube32.page import objects
-from kube32.page.format import CONTENT_TYPE, FIXED_BYTES, MAX_SERIES, STEPS
+from kube32.page.format import COMMAND_MS, CONTENT_TYPE, FIXED_BYTES, MAX_SERIES, STEPS
 
 ON = b'heater\n{"action":"set","on":true}'
 MINUTE_MS = 60_000
+FIRST_TIME = b"\1\0\0\x001"  # it ends a state
 
 
 def test_it_fits_its_budgets_with_a_full_history():
@@ -103,6 +104,20 @@ def test_commands_reach_only_the_projects_devices():
     assert rig.calls == [("http://heater/", b'{"action":"set","on":true}')]
 
 
+@pytest.mark.parametrize(("operation", "body"), [("command", ON), ("start", b"cycle"), ("stop", b"cycle")])
+def test_a_command_is_refused_unless_its_tap_is_recent(operation, body):
+    rig = Rig()
+    rig.responses[f"http://shed-rules/{operation}"] = {"id": 1}
+    key, rig.now = rig.log_in(), 1 << 33
+    rig.post("state", key)
+    assert rig.body.endswith(str(rig.now).encode())
+    rig.calls.clear()
+    for at in (rig.now - COMMAND_MS - 1, rig.now + COMMAND_MS + 1, "", "undefined"):
+        assert rig.post(f"{operation}&at={at}", key, body) == 408
+    assert not rig.calls
+    assert rig.post(f"{operation}&at={rig.now - COMMAND_MS}", key, body) == 200
+
+
 def test_a_command_cannot_pass_for_a_rules():
     rig = Rig()
     key = rig.log_in()
@@ -139,7 +154,7 @@ def test_rules_with_too_many_reasons_still_have_their_states():
     rig = Rig()
     rig.responses |= {"http://shed-rules/why": {"why": "x" * 7000}, "http://shed-rules/": {"id": 7}}
     rig.post("state", rig.log_in())
-    assert rig.body.endswith(b'{"id": 7}\n')
+    assert rig.body.endswith(b'{"id": 7}\n' + FIRST_TIME)
 
 
 def test_history_has_means_and_gaps():
@@ -153,6 +168,17 @@ def test_history_has_means_and_gaps():
     rig.run(1)
     assert rig.values(0)[-4:] == pytest.approx([None, 10, None, 0])
     assert rig.values(1)[-4:] == pytest.approx([None, 0.5, 1, 1])
+
+
+def test_a_brightness_is_recorded_as_the_light_shines():
+    series = [HEATER | {"reading": name} for name in ("brightness_pct", "fan_brightness_pct")]
+    rig = Rig(series=series)
+    for is_on, fade in ((False, {}), (True, {}), (False, {"level_pct": 30})):
+        rig.responses["http://heater/"] = (
+            report(on=is_on, brightness_pct=80, fan=not is_on, fan_brightness_pct=60) | fade
+        )
+        rig.run(5)
+    assert [rig.values(at)[-4:-1] for at in range(2)] == [[0, 80, 30], [60, 0, 60]]
 
 
 def test_a_pulse_between_two_samples_is_recorded():
@@ -244,7 +270,7 @@ def test_a_refresh_reads_only_the_named_outputs_of_the_project():
     rig = Rig(is_public=True)
     rig.responses["http://heater/outputs/pump"] = {"blocked_by": "dry"}
     assert rig.post("state", rest=struct.pack("<3I", 2, 1 << 31, 1)) == 200
-    assert rig.body.endswith(bytes(8) + b'\x16\0\0\0{"blocked_by": "dry"}\n')
+    assert rig.body.endswith(bytes(8) + b'\x16\0\0\0{"blocked_by": "dry"}\n' + FIRST_TIME)
     assert [url for url, _ in rig.calls if "outputs" in url] == ["http://heater/outputs/pump"]
     assert [rig.post("state", rest=bytes(length)) for length in (3, 20)] == [400, 400]
 

@@ -68,6 +68,7 @@ def state_of(rig, outputs=b""):
         end = 4 + struct.unpack_from("<I", rest)[0]
         responses.append(json.loads(rest[4:end] or "null"))
         rest = rest[end:]
+    assert responses.pop() == rig.now
     return responses
 
 
@@ -80,6 +81,26 @@ def test_the_state_has_only_what_is_shown(page):
         report(on=True) | {"held_by": "warm"},
         {"id": 1, "clock": True, "rules": [0, warm, 0, 0]},
     ]
+
+
+@pytest.mark.parametrize(
+    ("cause", "is_shown"),
+    [("warm", True), ("rules", True), ("lamp.on", True), ("Anna", False), ("safe.on", False)],
+)
+def test_a_reason_names_nothing_that_is_hidden(page, cause, is_shown):
+    rig = run(page)
+    decision, names = {"reason": "rule", "resumes": True}, {"by": cause, "set_by": cause}
+    rig.responses["http://lamp/"] = report(on=True) | decision | names
+    assert state_of(rig)[2] == report(on=True) | decision | (names if is_shown else {})
+
+
+def test_a_hidden_output_has_no_reason(page):
+    units = {"on": "bool", "power_w": "W"}
+    page.descriptions["lamp"] = {"readings": units, "actions": {}}
+    page.layout.settings |= {"lamp.on": {"hidden": True}}
+    rig = run(page)
+    rig.responses["http://lamp/"] = report(on=True, power_w=3) | {"reason": "held", "by": "warm", "serial": 2}
+    assert state_of(rig)[2] == report(power_w=3)
 
 
 def test_the_description_and_the_history_have_only_what_is_shown(page):

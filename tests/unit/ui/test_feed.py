@@ -1,6 +1,7 @@
 """The feed: pages hear of each change once, and a page that does not read is not kept for."""
 
 import json
+from unittest.mock import ANY
 
 from kube32.ui.feed import Feed
 
@@ -11,6 +12,7 @@ async def test_a_page_hears_everything_first_and_then_each_change_once() -> None
     lines = feed.lines(60)
     assert json.loads(await anext(lines)) == {
         "fresh": True,
+        "now": ANY,
         "changes": [{"kind": "pod", "id": "a", "item": {"node": "x"}}],
     }
     feed.put("pod", "a", {"node": "x"})

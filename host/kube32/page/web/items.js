@@ -35,19 +35,25 @@ export function dueOutputs(project) {
 
 export const forgetOutput = (key) => outputReports.delete(key);
 
-// After the version, a state has the response of each Device, of the rules and of the `outputs`, each after its length.
-export function stateChanges(project, state, outputs) {
+// After the version, a state has the response of each Device, of the rules and of the `outputs`, and last the time
+// of the pod. Each follows its length.
+export function responsesIn(state) {
   const responses = [];
   for (let at = NUMBER_BYTES; at < state.byteLength;) {
     const start = at + NUMBER_BYTES;
     at = start + numberAt(state, at);
     responses.push(parsed(state.slice(start, at)));
   }
+  return responses;
+}
+
+// `responses` are those without the time.
+export function stateChanges(project, responses, outputs) {
   const keys = outputsOf(project);
   responses.splice(responses.length - outputs.length).forEach((report, at) =>
     outputReports.set(keys[outputs[at]], { ...report, readAt: Date.now() }));
   const changes = project.devices.flatMap((device, at) => deviceChanges(project.name, device, responses[at]));
-  changes.push({ kind: "layout", id: `${namespace}/${project.name}`, item: project.layout });
+  changes.push({ kind: "layout", id: `${namespace}/${project.name}`, item: project.layout }, { kind: "reasons", id: "", item: project.reasons });
   return project.rules ? [...changes, rulesChange(project.name, project.rules, responses.at(-1))] : changes;
 }
 

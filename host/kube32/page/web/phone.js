@@ -1,8 +1,9 @@
 // Logs in, and then polls the board while the page is visible, with one request at a time.
 
+import { noteServerTime } from "./clock.js";
 import { $, write } from "./dom.js";
-import { dueOutputs, historyChange, parsed, stateChanges, versionOf } from "./items.js";
-import { ask, logIn, logOut } from "./link.js";
+import { dueOutputs, historyChange, parsed, responsesIn, stateChanges, versionOf } from "./items.js";
+import { afterCommands, ask, logIn, logOut } from "./link.js";
 import { drawProjects } from "./projects.js";
 import { take } from "./state.js";
 
@@ -18,20 +19,22 @@ let updatedAt = 0;
 let historyAt = 0;
 let hasFailed = false;
 let wake = () => {};
+// The commands that wait for the next refresh.
+const waiting = [];
 
 const pause = (milliseconds) => new Promise((resume) => setTimeout(resume, milliseconds));
 
 // Returns the body of a successful response.
 async function read(operation, rest) {
   const { status, body } = await ask(operation, rest);
-  needsLogin = status === 401;
+  if ([200, 401].includes(status)) needsLogin = status === 401;
   return status === 200 ? body : undefined;
 }
 
 function show(changes) {
   take({ changes });
-  drawProjects(() => {});
   drawStatus();
+  drawProjects(() => {});
 }
 
 async function refresh() {
@@ -45,8 +48,12 @@ async function refresh() {
     historyAt = 0;
     return;
   }
-  if (versionOf(state) !== project.version) return location.reload();
-  const changes = stateChanges(project, state, outputs);
+  // The pod may have been replaced since this page was loaded, also while it showed only the login form.
+  const isOwnScript = $("meta[http-equiv]").content.includes(project.scriptHash);
+  if (!isOwnScript || versionOf(state) !== project.contentVersion) return location.reload();
+  const responses = responsesIn(state);
+  noteServerTime(responses.pop());
+  const changes = stateChanges(project, responses, outputs);
   updatedAt = askedAt;
   show(changes);
   const history = Math.abs(Date.now() - historyAt) > HISTORY_MS && await read("history");
@@ -78,8 +85,11 @@ function drawStatus() {
 async function poll() {
   for (;;) {
     const woken = new Promise((resume) => (wake = resume));
-    if (!document.hidden && !needsLogin) await refresh().catch(console.error);
+    const served = waiting.splice(0);
+    // This continues while the login form is shown, because the page may become public.
+    if (!document.hidden) await refresh().catch(console.error);
     drawStatus();
+    for (const resume of served) resume();
     await Promise.race([woken, pause(REFRESH_MS)]);
   }
 }
@@ -98,7 +108,13 @@ $("#logout").addEventListener("click", () => {
   logOut();
   location.reload();
 });
-addEventListener("commanded", () => pause(SETTLE_MS).then(() => wake()));
+afterCommands(async () => {
+  await pause(SETTLE_MS);
+  await new Promise((resume) => {
+    waiting.push(resume);
+    wake();
+  });
+});
 document.addEventListener("visibilitychange", () => {
   drawStatus();
   wake();

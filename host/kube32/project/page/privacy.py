@@ -13,8 +13,8 @@ from kube32.project.page.layout import Layout
 
 _TAG_UNIT = "uid"
 _MAIN_READINGS = ("on", "mode", "state")
-# The members of a report that tell who decides its output. An error is never shown, because it may quote a value.
-_DECISION = ("blocked_by", "held_by", "set_by", "manual_at", "off_at")
+# The members of a report that explain its output. An error is never shown, because it may quote a value.
+_DECISION = ("reason", "by", "resumes", "off_at")
 _BY_NAME = ("units", "ranges", "classes", "controls", "decimals")
 _NAME = re.compile(r"[\w.-]+")
 _HIDDEN_RULE = {"name": "a hidden rule", "isHidden": True}
@@ -45,13 +45,25 @@ def for_public(content: Content, layout: Layout, undescribed: Collection[str]) -
     withheld |= {content.rules["rules"][number]["name"] for number in hidden_rules} - set(members)
     if rules:
         rules["endpoints"] = [None if _is_withheld(name, withheld) else name for name in rules["endpoints"]]
+    names = _names(cards, rules) if withheld or hidden_rules else []
     return replace(
         content,
         devices=cards,
         rules=rules,
         layout=_layout(content.layout, withheld, {card["name"] for card in cards}),
-        privacy=Privacy(members, hidden_rules, int(content.rules.get("id", 0))),
+        privacy=Privacy(members, hidden_rules, int(content.rules.get("id", 0)), names),
     )
+
+
+def _names(cards: list[Obj], rules: Obj) -> list[str]:
+    """As Privacy.names. The reason of a shown output could otherwise name a hidden rule or interlock member."""
+    names = [
+        rules.get("name", ""),
+        *(rule["name"] for rule in rules.get("rules", ()) if rule != _HIDDEN_RULE),
+    ]
+    for card in cards:
+        names += [f"{card['name']}.{name}" for name in ("on", *card["outputs"]) if name in card["units"]]
+    return names
 
 
 def _is_withheld(key: str, withheld: set[str]) -> bool:

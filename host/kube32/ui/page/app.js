@@ -1,6 +1,7 @@
 // Puts the page together: what the server tells is drawn, at most once a frame.
 
 import { drawBoard, dropPod } from "./board.js";
+import { isStale } from "./commands.js";
 import { $, el, write } from "./dom.js";
 import { dragPods } from "./drag.js";
 import { askToLeave, onNode } from "./leaving.js";
@@ -12,6 +13,8 @@ import { cluster, items, take } from "./state.js";
 
 let due = false;
 let heard = 0;
+// The header's word and the explanation while the local server does not respond.
+let loss = null;
 
 function redraw() {
   if (!due) requestAnimationFrame(draw);
@@ -20,17 +23,18 @@ function redraw() {
 
 function draw() {
   due = false;
+  const { name, user, namespace, trouble } = cluster();
+  if (loss) drawLink(...loss);
+  else if (name !== undefined) drawLink(trouble ? "disconnected" : "live", trouble && `${trouble}. Showing the last known state while reconnecting.`);
   drawBoard({ choose: choosePod, leave: askToLeave, back: (node) => onNode(node, "uncordon") });
   drawProjects(choosePod);
   drawMoves();
   drawPod();
-  const { name, user, namespace, trouble } = cluster();
   if (name === undefined) return;
   drawHint();
   write($("#cluster"), name);
   document.title = `${name} – Kube32`;
   write($("#who"), [user && user !== name && `as ${user}`, namespace && `namespace ${namespace}`].filter(Boolean).join(", "));
-  drawLink(trouble ? "disconnected" : "live", trouble && `${trouble}. Showing the last known state while reconnecting.`);
 }
 
 // What is missing in an empty cluster, and the command that brings it.
@@ -54,11 +58,13 @@ follow(
   (line) => {
     take(line);
     heard = Date.now();
+    loss = null;
     redraw();
   },
   (refusal) => {
     const ended = "kube32-cli ui is not responding. If it has exited, restart it and open the new URL.";
-    drawLink(refusal ? "closed" : "disconnected", refusal || `${ended}${heard ? ` Last updated at ${new Date(heard).toLocaleTimeString()}.` : ""}`);
+    loss = [refusal ? "closed" : "disconnected", refusal || `${ended}${heard ? ` Last updated at ${new Date(heard).toLocaleTimeString()}.` : ""}`];
+    redraw();
   },
 );
-dragPods($("#nodes"), () => cluster().may.move, (id, node) => dropPod(id, move(id, node), redraw));
+dragPods($("#nodes"), () => cluster().may.move && !isStale(), (id, node) => dropPod(id, move(id, node), redraw));

@@ -1,9 +1,11 @@
 // The nodes as cards with their pods as chips. A pod that moves is seen travelling from one card to the other.
 
+import { isStale, whilePending } from "./commands.js";
 import { openDevice } from "./device.js";
-import { $, arrange, bytes, el, some, write } from "./dom.js";
+import { $, arrange, el, some, write } from "./dom.js";
 import { letGo } from "./drag.js";
-import { byName, cluster, deviceOf, idOf, item, items, lookOf } from "./state.js";
+import { bytes, deviceOf, lookOf } from "./pods.js";
+import { byName, cluster, idOf, item, items } from "./state.js";
 
 const MOST_ANIMATED = 400;
 const cards = new Map();
@@ -11,7 +13,7 @@ const chips = new Map();
 // Chips that were dropped on another node, and lie there until their moves are over.
 const dropped = new Map();
 
-// `choose` is called with a pod's id, `leave` and `back` with a node's name.
+// `choose` is called with a pod's id, `leave` and `back` with a node's name. `leave` also gets its button.
 export function drawBoard({ choose, leave, back }) {
   const pods = items("pod").sort(byName);
   const before = places();
@@ -60,8 +62,8 @@ function newCard(node, leave, back) {
     el("header", {},
       el("h3", {}, name || "Unscheduled"),
       el("span", { class: "badge" }),
-      el("button", { type: "button", class: "away", onclick: () => leave(name) }, "Drain…"),
-      el("button", { type: "button", class: "back", onclick: () => back(name) }, "Uncordon")),
+      el("button", { type: "button", class: "away", onclick: ({ target }) => leave(name, target) }, "Drain…"),
+      el("button", { type: "button", class: "back", onclick: ({ target }) => whilePending(target, () => back(name)) }, "Uncordon")),
     el("p", { class: "facts quiet" }),
     el("div", { class: "room", "aria-hidden": "true" }, el("i")),
     el("ul"),
@@ -80,6 +82,7 @@ function drawCard(card, node, pods) {
   write($(".badge", card), badge);
   $(".away", card).hidden = !known || node.cordoned || !cluster().may.cordon;
   $(".back", card).hidden = !known || !node.cordoned || !cluster().may.cordon;
+  $(".away", card).disabled = $(".back", card).disabled = isStale();
   const facts = known
     ? [mixed() && node.system, `${running.length} of ${some(node.pods, "pod")}`,
       `${used ? `${bytes(used)} of ` : ""}${bytes(memory)} memory`, node.limitsOf && `limits of a real ${node.limitsOf}`,

@@ -1,5 +1,6 @@
 // The virtual board: a dialog with a node's screen, keys, button, LED and sound.
 
+import { serverTime } from "./clock.js";
 import { $, el, write } from "./dom.js";
 import { codeOf, drawKeys } from "./keys.js";
 import { act, path, readLines } from "./link.js";
@@ -31,7 +32,8 @@ const tell = (text) => write($(".problem", dialog), text);
 // One after the other, so that keys keep their order.
 function send(input, value) {
   const target = `${url}/${input}`;
-  inputs = inputs.then(() => act(target, { value })).then(() => tell(""), (error) => tell(error.message));
+  const at = serverTime();
+  inputs = inputs.then(() => act(target, { value }, at)).then(() => tell(""), (error) => tell(error.message));
 }
 
 function take(line) {

@@ -30,10 +30,4 @@ export function arrange(parent, children) {
   if (focused?.isConnected && focused !== document.activeElement) focused.focus({ preventScroll: true });
 }
 
-export function bytes(number) {
-  let size = number, unit = 0;
-  for (; size >= 1024 && unit < 4; unit++) size /= 1024;
-  return `${size < 10 && unit ? Math.round(size * 10) / 10 : Math.round(size)} ${["B", "KiB", "MiB", "GiB", "TiB"][unit]}`;
-}
-
 export const some = (number, one, many = `${one}s`) => `${number} ${number === 1 ? one : many}`;

@@ -1,7 +1,5 @@
 // A pod can be dragged to another node with the mouse. The keyboard and fingers have the pod's panel for that.
 
-import { $ } from "./dom.js";
-
 const LEAST_PX = 6;
 
 export function letGo(chip) {

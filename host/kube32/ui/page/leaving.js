@@ -1,15 +1,16 @@
 // Takes a node away and back. Before it does, it says what becomes of each pod.
 
+import { whilePending } from "./commands.js";
 import { $, el, some, write } from "./dom.js";
 import { act, path } from "./link.js";
 import { notice } from "./notices.js";
 import { byName, items } from "./state.js";
 
 const dialog = $("#leave");
-let chosen = "";
+let chosen = "", opener;
 
-export function askToLeave(node) {
-  chosen = node;
+export function askToLeave(node, button) {
+  [chosen, opener] = [node, button];
   const here = items("pod").filter((pod) => pod.node === node && !pod.ended).sort(byName);
   const stay = here.filter((pod) => pod.owner === "DaemonSet");
   const go = here.filter((pod) => pod.owner !== "DaemonSet");
@@ -28,7 +29,7 @@ export function askToLeave(node) {
   dialog.showModal();
 }
 
-dialog.addEventListener("close", () => dialog.returnValue && onNode(chosen, dialog.returnValue));
+dialog.addEventListener("close", () => dialog.returnValue && whilePending(opener, () => onNode(chosen, dialog.returnValue)));
 
 export async function onNode(node, verb) {
   try {

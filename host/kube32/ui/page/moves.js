@@ -3,7 +3,8 @@
 import { $, arrange, el, write } from "./dom.js";
 import { act, path } from "./link.js";
 import { announce, notice } from "./notices.js";
-import { cluster, idOf, item, items, newest } from "./state.js";
+import { newest } from "./pods.js";
+import { cluster, idOf, item, items } from "./state.js";
 
 const MOST = 12;
 const rows = new Map();

@@ -1,23 +1,24 @@
 // The panel of one pod: how it is, where it may go, and its log.
 
-import { $, bytes, el, write } from "./dom.js";
-import { path, read } from "./link.js";
+import { isPending, isStale, settle, whilePending } from "./commands.js";
+import { $, el, write } from "./dom.js";
+import { followLog } from "./log.js";
 import { move, reasonsOf } from "./moves.js";
-import { byName, cluster, item, items, lookOf, moveOf, zoneOf } from "./state.js";
+import { bytes, lookOf, moveOf } from "./pods.js";
+import { byName, cluster, item, items } from "./state.js";
 
 const panel = $("#pod");
-const log = $("#log");
-const MOST_PIECES = 2000;
-let chosen = "", begun = "", stop = new AbortController();
+const migrate = $("form .main", panel);
+let chosen = "", begun = "", shownNode = "", stop = new AbortController();
 
 export function choosePod(id) {
   chosen = id;
-  begun = "";
+  begun = shownNode = "";
   panel.hidden = false;
   drawPod();
   drawContainers();
   panel.focus();
-  followLog();
+  showLog();
 }
 
 function close() {
@@ -76,7 +77,8 @@ function drawTargets(pod) {
   select.value = wanted.includes(value) ? value : "";
 }
 
-const busy = () => Boolean(begun && item("move", begun)?.over === false);
+const isMoving = () => Boolean(item("pod", chosen) && moveOf(item("pod", chosen)));
+const canMigrate = () => !isMoving() && !isBlocked() && !isStale();
 
 // A user who may not list nodes leaves the choice to the scheduler.
 function blockersOf(pod) {
@@ -90,55 +92,20 @@ function drawOutcome(pod) {
   const [blockers, { ended }] = [blockersOf(pod), pod];
   const one = begun && item("move", begun);
   // Not `disabled`, which would take the focus away.
-  $("form .main", panel).setAttribute("aria-disabled", busy() || isBlocked());
+  migrate.setAttribute("aria-disabled", !canMigrate());
+  // From its new node, a click would move the pod back.
+  if (shownNode && shownNode !== pod.node) settle(migrate);
+  shownNode = pod.node;
   $("#target").disabled = isBlocked();
   const refusal = isBlocked() && !ended ? `This pod cannot migrate: ${blockers.join("; ")}.` : "";
+  if (isPending(migrate)) return write($(".outcome", panel), "Sending…");
   write($(".outcome", panel), !one ? refusal : !one.over ? "Migrating…" : one.phase === "Failed" ? `Migration failed: ${reasonsOf(one).join("; ")}` : one.message);
 }
 
-// Shows the log as it grows. After a restart or a move it goes on with the next one.
-async function followLog() {
+function showLog() {
   stop.abort();
-  const mine = (stop = new AbortController());
-  const id = chosen;
-  let shown = "", where = "";
-  log.replaceChildren();
-  while (!mine.signal.aborted) {
-    let pause = 500;
-    const pod = item("pod", id);
-    const run = pod && `${pod.uid} ${pod.restarts}`;
-    if (pod && run !== shown) {
-      const begin = () => {
-        if (shown && run !== shown) put(`— ${pod.node === where ? "restarted" : `now on ${pod.node}`} —\n`);
-        [shown, where] = [run, pod.node];
-        write($(".log-trouble", panel), "");
-      };
-      const query = `container=${encodeURIComponent($("#container").value)}&timestamps`;
-      let rest = "";
-      try {
-        await read(`/api/pods/${path(pod.namespace, pod.name)}/log?${query}`, (text) => {
-          begin();
-          const lines = (rest + text).split("\n");
-          rest = lines.pop();
-          const zone = zoneOf(pod);
-          put(lines.map((line) => withLocalTime(line, zone)).join(""));
-        }, mine.signal);
-        begin();
-        if (rest) put(withLocalTime(rest, zoneOf(pod)));
-      } catch (error) {
-        if (!mine.signal.aborted) write($(".log-trouble", panel), error.message);
-        pause = 3000;
-      }
-    }
-    await new Promise((go) => setTimeout(go, pause));
-  }
-}
-
-// A board without a clock counts from 1970.
-function withLocalTime(line, timeZone) {
-  const [stamp, ...words] = line.split(" ");
-  const time = new Date(stamp);
-  return `${time.getFullYear() > 2000 ? `${time.toLocaleString([], { timeZone })}  ` : ""}${words.join(" ")}\n`;
+  stop = new AbortController();
+  followLog(chosen, $("#container").value, stop.signal);
 }
 
 function drawContainers() {
@@ -147,21 +114,18 @@ function drawContainers() {
   $("#container").hidden = names.length < 2;
 }
 
-function put(text) {
-  const atEnd = log.scrollHeight - log.scrollTop - log.clientHeight < 40;
-  log.append(text);
-  while (log.childNodes.length > MOST_PIECES) log.firstChild.remove();
-  if (atEnd) log.scrollTop = log.scrollHeight;
-}
-
 $(".close", panel).addEventListener("click", close);
 addEventListener("keydown", (event) => {
   if (event.key === "Escape" && chosen && !$("dialog[open]")) close();
 });
-$("#container").addEventListener("change", followLog);
+$("#container").addEventListener("change", showLog);
 $("form", panel).addEventListener("submit", async (event) => {
   event.preventDefault();
-  if (busy() || isBlocked()) return;
-  begun = (await move(chosen, $("#target").value)) ?? "";
+  if (!canMigrate()) return;
+  const id = chosen;
+  const sent = whilePending(migrate, () => move(id, $("#target").value));
+  drawPod();
+  const moveId = await sent;
+  if (chosen === id) begun = moveId ?? "";
   drawPod();
 });

@@ -3,14 +3,14 @@
 import { drawRows } from "./controls.js";
 import { $, arrange, el, some, write } from "./dom.js";
 import { drawHistories } from "./history.js";
+import { drawExceptions, drawPrograms } from "./programs.js";
 import { drawDevices } from "./readings.js";
 import { drawRules } from "./rules.js";
 import { layoutOf, rowsOf, rowsOfRules } from "./rows.js";
-import { byName, cluster, exceptionOf, idOf, item, items, lookOf, zoneOf } from "./state.js";
+import { cluster, idOf, item } from "./state.js";
 
 const LISTS = { ".programs": "program", "[data-fold=rules] > ul": "rules", "[data-fold=details] > ul": "device", ".histories": "history" };
 const cards = new Map();
-const programs = new Map();
 
 const projectOf = ({ project, namespace }) =>
   (!project || ["default", cluster().namespace].includes(namespace) ? project : `${namespace}/${project}`);
@@ -20,8 +20,6 @@ const rankOf = (device) => {
   const { order } = layoutOf(device);
   return order.includes(device.name) ? order.indexOf(device.name) : order.length + hasControls(device);
 };
-const podsOf = ({ namespace, kind, name }) => items("pod").filter((pod) =>
-  pod.namespace === namespace && (pod.owner || "Pod") === kind && (pod.ownerName || pod.name) === name);
 
 // `choose` opens the panel of a pod. What has no project keeps a card of its own.
 export function drawProjects(choose) {
@@ -30,7 +28,8 @@ export function drawProjects(choose) {
   const parts = [...devices, ...drawPrograms(choose), ...rules, ...drawHistories()];
   const of = (pairs, project) => pairs.filter(([part]) => projectOf(part) === project);
   for (const [section, pairs] of [["#devices", of(devices, "")], ["#rules", of(rules, "")]]) {
-    if (!$(section)) continue; // a project's own page has neither
+    // A project's own page has neither.
+    if (!$(section)) continue;
     $(section).hidden = !pairs.length;
     arrange($(`${section} > ul`), pairs.map(([, element]) => element));
   }
@@ -71,14 +70,7 @@ function drawGroups(parent, rows) {
 }
 
 function drawCard(card, pairs) {
-  const exceptions = pairs.flatMap(([part]) =>
-    podsOf({ kind: part.driver && "Device", ...part }).filter(exceptionOf).map((pod) => describe(part.name, exceptionOf(pod), zoneOf(pod))));
-  const list = $(".exceptions", card);
-  arrange(list, exceptions.map((text, at) => {
-    const line = list.children[at] ?? el("p");
-    write(line, text);
-    return line;
-  }));
+  drawExceptions(card, pairs);
   const failing = pairs.filter(([part, element]) => element.dataset.look === "bad" || (part.rules && part.message));
   write($(".status", card), failing.length ? some(failing.length, "problem") : "");
   const ofKind = (kind) => pairs.filter(([, element]) => kind in element.dataset);
@@ -91,33 +83,4 @@ function drawCard(card, pairs) {
     arrange($(selector, card), ofKind(kind).map(([, element]) => element));
   }
   return card;
-}
-
-// A board without a clock counts from 1970.
-function describe(name, { message, count, time }, timeZone) {
-  const last = new Date(time);
-  return `${name}: ${message} (${some(count, "time")}${last.getFullYear() > 2000 ? `, last at ${last.toLocaleString([], { timeZone })}` : ""})`;
-}
-
-// Of several pods, one that does not work says most.
-const podOf = (program) => podsOf(program).sort((a, b) => a.ended - b.ended || a.ready - b.ready)[0];
-
-function drawPrograms(choose) {
-  for (const id of programs.keys()) if (!item("program", id)) programs.delete(id);
-  return items("program").sort(byName).map((program) => {
-    const id = `${program.namespace}/${program.kind}/${program.name}`;
-    if (!programs.has(id)) {
-      programs.set(id, el("li", { "data-program": idOf(program) },
-        el("span", { class: "dot", "aria-hidden": "true" }), el("b", {}, program.name), el("span", { class: "facts quiet" }),
-        el("button", { type: "button", class: "log", "aria-label": `Log of ${program.name}`, onclick: () => choose(idOf(podOf(program))) }, "Log")));
-    }
-    const row = programs.get(id);
-    const pod = podOf(program);
-    const [look, word] = pod ? lookOf(pod) : ["bad", "not running"];
-    row.dataset.look = look;
-    const place = pod?.node ? `program on ${pod.node}` : "program";
-    write($(".facts", row), [place, word, pod?.restarts && some(pod.restarts, "restart")].filter(Boolean).join(" · "));
-    $(".log", row).hidden = !pod;
-    return [program, row];
-  });
 }

@@ -2,7 +2,7 @@
 // The project's layout gives their labels and groups, and tells which are hidden and which ask first.
 
 import { act, operateSequence, path } from "./link.js";
-import { idOf, item } from "./state.js";
+import { idOf, item, items } from "./state.js";
 import { STATES, countdownText, labelOf, textOf, unitOf } from "./values.js";
 
 const NO_READING = { units: {}, actions: {}, problem: "", history: [], ranges: {}, classes: {}, controls: {}, decimals: {}, folded: [], outputs: [], reports: {} };
@@ -67,11 +67,40 @@ function controlsOf({ controls, actions: { set = {} }, ranges }) {
   return found;
 }
 
-// Who decides an output, and when its time limit ends. A hold renews its limit, so that is no end.
-function decisionIn(report = {}, value) {
-  const { blocked_by: blockedBy, held_by: heldBy, set_by: setBy, manual_at: manualAt, off_at: offAt, uptime_ms: uptime, readAt } = report;
-  const hasEnd = offAt && value && (!heldBy || manualAt);
-  return { blockedBy, heldBy, startedBy: hasEnd && setBy, fadeLevel: report.level_pct, endsAt: hasEnd ? readAt + offAt - uptime : 0 };
+// The layout's label for the rule, sequence or output that a reason names.
+function labelOfCause(device, code, name) {
+  if (code !== "interlock") return sequenceSettingsOf(device, name).label ?? name;
+  const [partnerName, output] = name.split(".");
+  const partner = item("device", `${device.namespace}/${partnerName}`);
+  return partner && output ? titleOf(partner, output) : name;
+}
+
+// The driver's reason in the words of the contract. A public page may withhold `by`.
+function reasonIn(device, { reason, by, resumes }) {
+  const cause = typeof by === "string" ? labelOfCause(device, reason, by) : "(hidden)";
+  const words = own(item("reasons", "") ?? {}, reason)?.replace("{by}", () => cause);
+  return [words, resumes && "turns on again afterwards"].filter(Boolean).join(" · ");
+}
+
+// A hold renews its time limit, so that is no end. The driver cannot tell one with `override` from a timed command.
+function mayRenew({ namespace }, { reason, by }) {
+  if (reason !== "rule") return !reason || reason === "held";
+  const rules = items("rules").filter((file) => file.namespace === namespace).flatMap((file) => file.rules);
+  const namesakes = rules.filter(({ name }) => name === by);
+  return !namesakes.length || namesakes.some((rule) => "while" in rule || "until" in rule);
+}
+
+// What the driver has decided for an output. An output `isDue` if it is off, but will turn on without another command.
+function decisionIn(device, report = {}, value) {
+  const { reason, resumes, off_at: offAt, uptime_ms: uptime, readAt } = report;
+  const hasEnd = offAt && value && !mayRenew(device, report);
+  return {
+    reason: reasonIn(device, report),
+    look: ["blocked", "no_verdict"].includes(reason) ? "blocked" : "",
+    isDue: resumes || reason === "waiting",
+    fadeLevel: report.level_pct,
+    endsAt: hasEnd ? readAt + offAt - uptime : 0,
+  };
 }
 
 // A brightness without settings of its own is the `dimmer` of its output's row.
@@ -97,10 +126,14 @@ function readingRows(device, readings, send) {
     const isOutputOn = own(readings, outputOf(name)) === true;
     const turnsOn = name === "brightness_pct" || (BRIGHTNESS.test(name) && !isOutputOn && own(controls, outputOf(name)));
     const also = turnsOn ? { [outputOf(name)]: true } : {};
+    const decision = decisionIn(device, own(reading.reports, name) ?? (name === main ? reading.reports.on : undefined), value);
+    // A light that fades out reports the "off" that it will reach.
+    const isFadingOut = value === false && decision.fadeLevel !== undefined;
     return {
       ...placeOf(device, name),
-      ...decisionIn(own(reading.reports, name) ?? (name === main ? reading.reports.on : undefined), value),
-      name, value, control, isOutputOn,
+      ...decision,
+      name, control, isOutputOn,
+      value: isFadingOut || value,
       isOutputOff: own(readings, outputOf(name)) === false,
       label: titleOf(device, name, unit),
       shortLabel: shortLabelOf(device, name, unit),
@@ -137,7 +170,7 @@ export function rowsOf(device) {
   const rows = [...withDimmers(device, readingRows(device, readings, send)), ...(Object.keys(readings).length ? buttonRows(device, label, send) : [])];
   const hasTrouble = message || look === "bad" || device.phase !== "Running";
   if (hasTrouble) rows.unshift({ name: "", label, group, look, note: message, text: look === "good" ? "" : health });
-  return rows.filter(({ isHidden }) => !isHidden).map((row) => ({ ...row, owner: idOf(device), trouble: message }));
+  return rows.filter(({ isHidden }) => !isHidden).map((row) => ({ ...row, owner: idOf(device), isOld: readingOf(device).isOld }));
 }
 
 // A Device wins a name that a sequence has too.
@@ -150,13 +183,15 @@ function sequenceSettingsOf(rules, name) {
 function sequenceRow(rules, rule, at) {
   const { label = rule.name, group = "", hidden, confirm, start } = sequenceSettingsOf(rules, rule.name);
   if (hidden || !(rule.running || start)) return null;
+  const isUnknown = rule.state === "unknown" && rule.running === undefined;
   const detail = rule.secondsLeft === undefined ? rule.reason?.split("; ").at(-1) : `${countdownText(rule.secondsLeft * 1000)} left`;
   return {
     name: `sequence ${at + 1}`,
-    label, group,
+    sequence: rule.name,
+    label, group, isUnknown,
     asksFirst: confirm,
     isAlwaysShown: start,
-    note: rule.running ? ["running", detail].filter(Boolean).join(" · ") : "",
+    note: (rule.running ? ["running", detail] : [isUnknown && "state unknown"]).filter(Boolean).join(" · "),
     control: { type: "buttons", options: [rule.running ? ["stop", "Stop"] : ["start", "Start"]] },
     send: (verb) => operateSequence(rules, rule.name, verb),
   };
