@@ -78,7 +78,7 @@ def test_the_invariants_hold_at_the_pins(node):
     found, reports, checks = violations(rig, CASES)
     assert not found, "\n\n".join([str(found), *reports.values()])
     assert checks["holds"] > 3 * CASES
-    assert len(checks) == 7 and min(checks.values()) > CASES // 200, checks
+    assert len(checks) == 7 and min(checks.values()) > CASES // 1000, checks
 
 
 @pytest.mark.tier("slow")

@@ -491,7 +491,7 @@ void *EXPORT(shared_memory)(void) {
 void EXPORT(play)(uint32_t count, uint32_t chosen) {
     options = chosen;
     for (uint32_t which = 0; which < PODS && !was_started; which++)
-        SLOT(Read, which, READ)(pristine[which], 0, PAGE_BYTES);
+        SLOT(Read, which, READ)(pristine[which], 0, which == RULES ? MEMORY_BYTES : PAGE_BYTES);
     was_started = 1;
     shared.record_count = 0;
     for (uint32_t output = 0; output < OUTPUTS; output++) {

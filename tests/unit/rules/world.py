@@ -7,8 +7,10 @@ from typing import NamedTuple
 
 import wasmtime
 from tests.unit.python import rig as python
+from tests.unit.rules.rig import MEMORY_BYTES
 
 from kube32.contract import ABI
+from kube32.formats import leb128
 from kube32.sdk.compilers import c_compiler
 
 OUTPUTS, SENSORS = ("relay", "fan", "lamp"), ("air", "attic")
@@ -22,7 +24,7 @@ _ENTRIES = ("k32_init", "k32_alloc", "k32_handle", "k32_tick", "k32_event", "k32
 _FIRST_SLOT, _MAX_STEPS = 8, 128
 _PROGRAM, _STEP = struct.Struct("<II2048s2752s256s"), struct.Struct("<bbbbi")
 _RECORD, _MAX_RECORDS = struct.Struct("<ihBBB3x"), 4096
-_COPY = """(module (import "" "world" (memory $world 1)) (import "" "pod" (memory $pod 1))
+_COPY = """(module (import "" "world" (memory $world 1)) (import "" "pod" (memory $pod SIZE))
   (func (export "read") (param i32 i32 i32) (memory.copy $world $pod (local.get 0) (local.get 1) (local.get 2)))
   (func (export "write") (param i32 i32 i32) (memory.copy $pod $world (local.get 0) (local.get 1) (local.get 2))))"""
 _LOG_BYTES = 65536
@@ -69,6 +71,21 @@ def _packed(step):
     return _STEP.pack(operation, target, value, 1 + 3 * rival[0] + rival[1] if rival else 0, seconds)
 
 
+def _engine():
+    config = wasmtime.Config()
+    config.wasm_custom_page_sizes = True
+    return wasmtime.Engine(config)
+
+
+def _with_exact_memory(wasm):
+    """As on a node, an access beyond the pod's limit then traps."""
+    one_page = bytes.fromhex("05 04 01 01 01 01")
+    size = leb128.encode(MEMORY_BYTES)
+    in_bytes = b"\x01\x09" + size + size + b"\x00"
+    assert wasm.count(one_page) == 1
+    return wasm.replace(one_page, bytes([5, len(in_bytes)]) + in_bytes)
+
+
 def _stub(store, signature):
     return wasmtime.Func(store, signature, lambda *_: 0 if signature.results else None)
 
@@ -89,7 +106,8 @@ def build(folder):
 class World:
     def __init__(self, world, rules, switch, light):
         """Without `switch`, the relay is a Python Device on a pin, and the fan a later output on a serial port."""
-        engine, runtime = (wasmtime.Engine(), None) if switch else python._loaded()
+        engine, runtime = (_engine(), None) if switch else python._loaded()
+        rules = _with_exact_memory(rules) if switch else rules
         self.store = store = wasmtime.Store(engine)
         self.has_pulse = self.has_two_boards = self.restores = False
         self.is_python = not switch
@@ -99,11 +117,12 @@ class World:
         self.exports = node = wasmtime.Instance(store, wasmtime.Module(store.engine, world), [table]).exports(
             store
         )
-        copy = wasmtime.Module(store.engine, _COPY)
         for number, wasm in enumerate(pods):
             module = wasmtime.Module(store.engine, wasm) if wasm else runtime
             imports = [node.get(each.name) or _stub(store, each.type) for each in module.imports]
             pod = wasmtime.Instance(store, module, imports).exports(store)
+            is_exact = switch and wasm is rules
+            copy = wasmtime.Module(engine, _COPY.replace("SIZE", "1 (pagesize 1)" if is_exact else "1"))
             glue = wasmtime.Instance(store, copy, [node["memory"], pod["memory"]]).exports(store)
             for slot, name in enumerate(_ENTRIES, _FIRST_SLOT + number * len(_ENTRIES)):
                 table.set(store, slot, pod.get(name) or glue.get(name))
