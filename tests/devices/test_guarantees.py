@@ -11,11 +11,10 @@ import pytest
 from kube32.hardware.saved_outputs import SavedOutputs
 from tests.conftest import ROOT, SimCluster
 from tests.devices import drivers, nodes, rig
+from tests.devices.commands import HOLD, OFF, ON, TOGGLE, commands_of
 from tests.e2e.support.desk import CORE, DEVICES, Desk
 
-ON, OFF, TOGGLE = {"action": "set", "on": True}, {"action": "set", "on": False}, {"action": "toggle"}
 BLOCK, RELEASE = {"action": "block", "rule": "dry run"}, {"action": "release", "rule": "dry run"}
-HOLD = {"action": "hold", "on": True, "for_s": 600, "rule": "frost"}
 ON_NODES = ("switch", "sht4x", "c-pin", "python-0.4.0-pin", "python-bus")
 ON_NODES += ("c-valve-later-pin", "python-valve-later-bus", "python-climate-declared-pin")
 ON_NODES += ("c-climate-declared-bus",)
@@ -142,16 +141,6 @@ def test_a_slow_reading_keeps_the_last_one_and_disturbs_no_output(start):
     for _ in range(3):
         device.run(0.2)
         assert (device.request("GET /")["readings"]["temperature_c"], device.is_on) == (21, True)
-
-
-def commands_of(kind):
-    """The name of the output of one of drivers.TYPED, and Home Assistant's commands for on and off."""
-    _, entity_type, form, _ = kind.split("-")
-    if entity_type == "cover":
-        return "state", {"action": "open"}, {"action": "stop"}
-    name, *levels = ("mode", "heat", "off") if entity_type == "climate" else ("zone", True, False)
-    name = "on" if form == "first" else name
-    return name, *({"action": "set", name: level} for level in levels)
 
 
 @everywhere(*drivers.TYPED)

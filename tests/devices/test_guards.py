@@ -6,7 +6,7 @@ from kube32.contract.outputs import MOST_GUARD_BYTES, reason_text
 from kube32.hardware.saved_outputs import SavedOutputs
 from kube32.wasm.interlocks import Interlocks
 from tests.devices import drivers, rig
-from tests.devices.test_guarantees import HOLD, OFF, ON, TOGGLE, commands_of
+from tests.devices.commands import HOLD, OFF, ON, TOGGLE, commands_of
 
 KINDS = ("switch", "light", "c-pin", "c-bus", "python-bus", "python-0.4.0-pin")
 ENTITIES = tuple(

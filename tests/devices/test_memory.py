@@ -181,7 +181,7 @@ def test_declared_outputs_run_in_the_default_limit_and_are_named(deploy, tmp_pat
     assert device.send({"action": "set", "zone": True})["ok"] and device.is_on
     assert device.request("GET /describe")["outputs"] == ["zone"]
     (warning,) = python_memory.warnings(folder.read(tmp_path, "", PodFlags()))
-    assert "driver turns off zone" in warning
+    assert "driver turns off zone" in warning.message
 
 
 def test_a_temperature_from_fahrenheit_is_rounded(deploy):
