@@ -19,11 +19,12 @@ def quoted(word: str) -> str:
     return _SHORT.repr(word)
 
 
-def nearest(word: str, known: Collection[str]) -> str | None:
-    """The known word that the user has probably meant."""
+def nearest(word: str, known: Collection[str], *, compares_all: bool = False) -> str | None:
+    """The known word that the user has probably meant. `compares_all` is for a word that a file has only once."""
     by_lower = {each.lower(): each for each in known}
     typed = word.lower()[:100]
-    found = difflib.get_close_matches(typed, _candidates(typed, by_lower), 1) or [
+    candidates = by_lower if compares_all else _candidates(typed, by_lower)
+    found = difflib.get_close_matches(typed, candidates, 1) or [
         each for each in by_lower if len(typed) > 2 and (each.startswith(typed) or each.endswith(f"/{typed}"))
     ]
     return by_lower[found[0]] if found else None
@@ -53,10 +54,12 @@ def suggestion(word: str, known: Collection[str], plural: str) -> str:
     return guess if is_close or meant.startswith(word) else f"{guess} The {listed}"
 
 
-def unknown(what: str, word: str, known: Collection[str], owner: str = "") -> UserError:
+def unknown(
+    what: str, word: str, known: Collection[str], owner: str = "", *, compares_all: bool = False
+) -> UserError:
     """The error for a word that is not among `known`, with the nearest one."""
     problem = f"{owner} has no {what} {quoted(word)}" if owner else f"unknown {what} {quoted(word)}"
-    if (meant := nearest(word, known)) is not None:
+    if (meant := nearest(word, known, compares_all=compares_all)) is not None:
         return UserError(f"{problem}; did you mean {quoted(meant)}?")
     if not known:
         return UserError(f"{problem}; there are none")

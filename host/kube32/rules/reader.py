@@ -84,7 +84,7 @@ def read_zone(node: yaml.Node) -> zoneinfo.ZoneInfo:
     name = _text(node, "timezone")
     if zone := zone_database.zone_named(name):
         return zone
-    raise error_at(node, str(unknown("time zone", name, zone_database.names())))
+    raise error_at(node, str(unknown("time zone", name, zone_database.names(), compares_all=True)))
 
 
 def _zone_or_stand_in(node: yaml.Node, errors: Errors) -> zoneinfo.ZoneInfo:

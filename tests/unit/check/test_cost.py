@@ -94,6 +94,11 @@ def test_a_suggestion_compares_few_words_of_a_long_list(monkeypatch):
     assert len(compared) <= 80
 
 
+def test_a_time_zone_is_compared_with_all_others(tmp_path):
+    (found,) = findings(write(tmp_path / "app", {"devices.yaml": LAMP + "timezone: Europa/Wien"}))
+    assert found["message"].endswith("did you mean 'Europe/Vienna'?")
+
+
 @pytest.mark.parametrize(
     ("name", "limit"),
     [
