@@ -289,6 +289,9 @@ async def operate_built_in_types(cluster, hass):
     await hass.shows("climate.room", "off", temperature=20, current_temperature=22, hvac_action="off")
     await hass.operate("climate.room", "set_temperature", temperature=23.5, hvac_mode="heat")
     await hass.shows("climate.room", "heat", temperature=23.5, hvac_action="heating")
+    await hass.operate("switch.heater", "turn_off")
+    cluster.until("the refusal", lambda: "held by rule 1" in cluster.cli("mqtt", "status", code=None))
+    await hass.shows("switch.heater", "on")
     assert pin(cluster, 17)["level"] == 1
 
 

@@ -36,7 +36,10 @@ async def wait(cluster: Cluster, device: Obj, pod: Obj) -> None:
     """Returns when the driver has stopped, or its node is not Ready. Raises UserError."""
     gone = asyncio.create_task(objects.wait_until_gone(cluster, [pod]))
     try:
-        while not (await asyncio.wait([gone], timeout=_NODE_POLL_S))[0]:
+        await asyncio.wait([gone], timeout=_NODE_POLL_S)
+        while not gone.done():
+            await asyncio.wait([gone], timeout=_NODE_POLL_S)
+            # Also if the pod is gone now, because that of a lost node is deleted unconfirmed.
             if await _is_down(cluster, node_of(pod)):
                 cluster.findings.warn(unreachable(device, node_of(pod)))
                 return
