@@ -103,8 +103,8 @@ class Site:
         }
         # A state comes from an event or from a read of the driver, whichever is first. Events omit these.
         of_a_read = ("uptime_ms", "manual_at", "on_at", "off_at", "node", "protocol")
-        of_a_read += ("serial", "stop_serial", "reason", "by")
-        self.s.observe(step, sorted(without(found, "at", *of_a_read).items()))
+        of_a_decision = ("serial", "stop_serial", "reason", "by")
+        self.s.observe(step, sorted(without(found, "at", *of_a_read, *of_a_decision).items()))
 
     @property
     def board(self) -> str:

@@ -6,7 +6,7 @@ from collections.abc import Collection, Mapping, Set
 from kube32.python.packing import library
 from kube32.python.source.references import References
 
-RUNTIME_BYTES = 39_400
+RUNTIME_BYTES = 39_420
 """What a pod with one page of the flat runtime uses before it loads any code."""
 _PAGE_BYTES = 64 << 10
 _SMALL_BYTES = 60 << 10  # two such pods fit a Cardputer
