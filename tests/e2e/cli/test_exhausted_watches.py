@@ -77,7 +77,7 @@ async def test_a_log_has_each_line_once_and_ends_with_its_pod(full, client):
 async def test_the_web_ui_sees_changes(client):
     feed = Feed()
     rights = await rights_of(client, "default", False)
-    task = asyncio.create_task(Watches(client, feed, rights, {}, lambda: "").run())
+    task = asyncio.create_task(Watches(client, feed, rights, {"server": ""}, lambda: "").run())
     try:
         async with asyncio.timeout(PATIENCE_S), aclosing(feed.lines(1)) as lines:
             while not feed.all("node"):

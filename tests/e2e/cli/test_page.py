@@ -153,7 +153,7 @@ async def test_own_entities_and_text_on_the_page_and_history_in_the_web_ui(house
     files = {
         "devices.yaml": "timezone: Asia/Tokyo\npage: true\ndevices: {air: {driver: sht4x}, dryer: {driver: dryer.py}}",
         "dryer.py": APPLIANCE,
-        "rules.yaml": f"rules: [{{name: '{markup}', while: air.humidity_pct > 0, then: block dryer}}]",
+        "rules.yaml": f"rules: [{{name: '{markup}', while: air.humidity_pct > 0, then: block dryer.on}}]",
         "secrets.yaml": f"PAGE_PASSWORD: {PASSWORD}",
     }
     folder = write(tmp_path / "laundry", files)
