@@ -12,7 +12,6 @@ from kube32.contract import CONSTANTS, Limits
 from kube32.formats.quantity import parse as parse_quantity
 from kube32.model.names import is_dns_subdomain
 from kube32.net.certificates import split
-from kube32.net.outside_tls import client_context
 from kube32.system.files import make_private_folder
 from kube32.system.home import home
 
@@ -237,6 +236,8 @@ def parse_egress_allow(cidr: str) -> str:
 
 def read_egress_roots(path: Path) -> str:
     """Raises UserError unless the file has certificates in PEM."""
+    from kube32.net.outside_tls import client_context  # slow to import
+
     try:
         roots = path.read_text(encoding="ascii", errors="ignore")
     except OSError as error:
