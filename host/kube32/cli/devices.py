@@ -70,7 +70,7 @@ def get(context: click.Context, /, **options: Any) -> None:
 @output_option
 @click.pass_context
 def describe(context: click.Context, name: str, output: str) -> None:
-    """List a Device's readings and actions, and why each output is on or off."""
+    """List a Device's readings, actions, and outputs' reasons."""
     from kube32.client.api import ApiError
     from kube32.operations.device_actions import decider_of, description_of, reading_lines, usage_of
 

@@ -20,7 +20,8 @@ from kube32.operations.names import plain_name
 
 _DENIED = (HTTPStatus.UNAUTHORIZED, HTTPStatus.FORBIDDEN)
 _CONCURRENT_NODES = 4
-_PLAIN_REASONS = ("start", "manual")  # only `describe` shows these
+# What keeps an output off. `describe` also gives the other reasons.
+_OBSTACLES = ("blocked", "no_verdict", "waiting", "interlock", "no_arbiter")
 
 
 @dataclass(frozen=True, slots=True)
@@ -132,8 +133,8 @@ async def _read(cluster: Cluster, device: Obj) -> Obj:
         if isinstance(error, ApiError) and error.code in _DENIED:
             raise
         return row | {"status": "Unknown", "message": str(error) or "the driver is not responding"}
-    if (reason := reason_text(report)) and report["reason"] not in _PLAIN_REASONS:
-        row["reason"] = reason
+    if report.get("reason") in _OBSTACLES:
+        row["reason"] = reason_text(report)
     if report["ok"]:
         return row | {
             "status": "Healthy",
