@@ -191,6 +191,8 @@ static void observe_output(uint32_t device, int64_t uptime_ms, int has_restarted
     seen->can_fade = fade_end_ms >= 0;
     seen->is_fading_out = fade_end_ms > 0 && !is_on;
     follow_verdicts(device);
+    if (differs && seen->is_blocked && is_renewed(sent[device].mode)) // the driver does not return to a hold
+        sent[device].renew_at_ms = now_ms;
     // A block, and the return from one, replace no command.
     const int is_replaced = differs && !seen->resumes && !seen->is_blocked && !sent[device].is_pending;
     seen->resumes = is_true_in(&report, FLASH("resumes"));

@@ -254,6 +254,8 @@ class Observer:
         elif operation == w.PRESS:
             self.is_pressed = True
             self.evaluate()
+            # A block that lasts only for the press still refuses its "on".
+            self.must_be_on = [self.must_be_on[each] and not self.may_be_blocked(each) for each in OUTPUTS]
             self.is_pressed = False
         elif operation == w.DRIVER:
             self.lose_output(target)

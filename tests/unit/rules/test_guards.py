@@ -50,6 +50,14 @@ def test_a_driver_that_restarts_is_off_until_its_verdict(is_dry):
     assert site.level("valve") == 100
 
 
+def test_a_hold_returns_at_once_after_a_restart_that_a_pause_has_hidden():
+    site = Site(rules(DRY, "while: not door.open, then: valve on"))
+    site.run(1)
+    site.start_driver("valve")
+    site.freeze(8)
+    assert site.levels("valve", 1) == [100]
+
+
 def test_an_initial_on_stays_off_beside_an_idle_hold():
     site = Site(rules(DRY, "while: pir.detected, then: valve on"), start=False)
     site.start_driver("valve", initial="on")
