@@ -110,7 +110,10 @@ NOINLINE static uint32_t wish_of(uint32_t index, const Action *action) {
     const int acts = state->phase == ACTIVE || (is_failed && fails_on == (kind == DO_ON));
     if (kind == DO_ON)
         return acts ? on : LEAVE;
-    const int is_cautious = state->awaits_sensor && !has_flag(index, RULE_FAILSAFE_ON | RULE_FAILSAFE_KEEP);
+    // Its condition may already have lasted for the rule's `for`.
+    const int may_be_due = state->edge == TIMING && !state->was_clear;
+    const int is_cautious =
+        (state->awaits_sensor || may_be_due) && !has_flag(index, RULE_FAILSAFE_ON | RULE_FAILSAFE_KEEP);
     return is_block(action) && (acts || is_cautious) ? BLOCK : LEAVE;
 }
 

@@ -119,6 +119,8 @@ static uint32_t next_phase(uint32_t index) {
                          : is_active == YES && when == YES           ? rule->when
                                                                      : rule->until;
     state->awaits_sensor = is_active == STARTING;
+    state->was_clear =
+        when == NO || guard == NO || lasts == NO || (state->was_clear && !is_unknown(is_active));
     if (guard == NO || lasts == NO)
         state->is_latched = 0, state->was_decided = guard != NO;
     if (is_active == NO)

@@ -96,7 +96,8 @@ typedef struct __attribute__((packed, aligned(2))) {
     uint8_t is_latched : 1, is_started : 1, was_decided : 1, awaits_sensor : 1, is_old : 1;
     // `is_wanted`: its `when` is a state that is true, and so is its `if`. `awaits_outputs`: its time limits
     // have not begun, because no output could be turned on yet.
-    uint8_t is_wanted : 1, awaits_outputs : 1;
+    // `was_clear`: it has been known not to apply since the start or the last unknown condition.
+    uint8_t is_wanted : 1, awaits_outputs : 1, was_clear : 1;
 } RuleState;
 
 static _Alignas(4) char program_bytes[MAX_PROGRAM_BYTES];

@@ -39,7 +39,7 @@ class Seen:
         self.rule, self.is_doubtful = rule, is_doubtful
         self.known = [None] * len(rule.when)  # the last known truth of each alternative
         self.last = list(self.known)  # the same, but only since the whole condition was last true
-        self.is_latched = self.acts = self.may_act = self.may_be_suspended = False
+        self.is_latched = self.acts = self.may_act = self.may_be_suspended = self.was_clear = False
         self.true_since = self.began = self.step_at = None
         self.fault_at = self.latest = -inf
         self.may_begin = None  # the latest time at which its limit has begun
@@ -98,7 +98,9 @@ class Observer:
             seen.acts = (rule.failsafe == "on") == (verb == "on")
         if active in (FAULT, STARTING):
             seen.fault_at = self.pod_time
-        is_cautious = active == STARTING and verb == "block" and rule.failsafe == "off"
+        seen.was_clear = NO in (when, guard, lasts) or (seen.was_clear and active not in (FAULT, STARTING))
+        may_be_due = late < 0 and not seen.was_clear
+        is_cautious = (active == STARTING or may_be_due) and verb == "block" and rule.failsafe == "off"
         seen.may_act = seen.acts or is_cautious or seen.is_doubtful
         is_resting = rule.lasts and self.pod_time - seen.fault_at <= rule.lasts + 0.5
         seen.is_sure = (seen.acts or is_cautious) and not seen.is_doubtful

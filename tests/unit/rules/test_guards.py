@@ -50,6 +50,30 @@ def test_a_driver_that_restarts_is_off_until_its_verdict(is_dry):
     assert site.level("valve") == 100
 
 
+DELAYED = "name: dry, while: door.open, for: 10s, then: block valve"
+
+
+def test_a_block_with_for_holds_from_a_start_at_which_it_is_true():
+    site = Site(rules(DELAYED), start=False, door={"open": True})
+    site.start_driver("valve", initial="on")
+    site.start()
+    site.run(15)
+    assert site.changes == []
+    site.set("door", open=False)
+    site.set("door", open=True)
+    assert site.levels("valve", 9, 2) == [100, 0]
+
+
+def test_a_block_with_for_holds_from_a_fault_to_a_true_condition():
+    site = Site(rules(DELAYED))
+    site.command("valve", on=True)
+    site.set("door", fault="no response")
+    site.run(1)
+    site.set("door", open=True)
+    site.run(15)
+    assert [is_on for _, is_on in changes_of(site, "valve")] == [True, False]
+
+
 def test_a_hold_returns_at_once_after_a_restart_that_a_pause_has_hidden():
     site = Site(rules(DRY, "while: not door.open, then: valve on"))
     site.run(1)
