@@ -23,7 +23,8 @@ int host_error = 0;
 
 namespace {
 
-// The program's name when it is to say at its end how many instructions ran (kube32_build/compile/emulate.py).
+// The program's name when it is to say at its end how many instructions ran
+// (kube32_build/compile/emulate.py).
 constexpr char counting_name[] = "k32core:count";
 bool counting = false;
 

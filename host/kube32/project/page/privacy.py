@@ -45,13 +45,13 @@ def for_public(content: Content, layout: Layout, undescribed: Collection[str]) -
     withheld |= {content.rules["rules"][number]["name"] for number in hidden_rules} - set(members)
     if rules:
         rules["endpoints"] = [None if _is_withheld(name, withheld) else name for name in rules["endpoints"]]
-    names = _names(cards, rules) if withheld or hidden_rules else []
+    shown_names = _names(cards, rules) if withheld or hidden_rules else []
     return replace(
         content,
         devices=cards,
         rules=rules,
         layout=_layout(content.layout, withheld, {card["name"] for card in cards}),
-        privacy=Privacy(members, hidden_rules, int(content.rules.get("id", 0)), names),
+        privacy=Privacy(members, hidden_rules, int(content.rules.get("id", 0)), shown_names),
     )
 
 
