@@ -69,8 +69,8 @@ def of_installed(project: Path, path: str) -> Iterator[str]:
         ):
             if name not in program.available() and not loader._located(project, [name], ()):
                 yield f"{source.file}:{node.lineno}: there is no module {name}; {advice_for(name)}"
-    for warning in adapting._replace_machine_code(source.tree, source.text.split("\n")):
-        yield f"{source.file}:{warning}"
+    for line, warning in adapting._replace_machine_code(source.tree, source.text.split("\n")):
+        yield f"{source.file}:{line}: {warning}"
     if missing := sorted(_missing_names(source.tree, path)):
         yield f"{source.file}: code that uses {', '.join(missing)} will fail, because a pod lacks it"
 
