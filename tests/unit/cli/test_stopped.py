@@ -50,7 +50,7 @@ def test_a_linked_board_gets_the_remedy_for_its_link(tmp_path):
     record = Record(Port("/dev/ttyUSB7"), (8, 9, 10))
     record.save()
     stopped = complaint(tmp_path, "kube32-dk")
-    assert "/dev/ttyUSB7" in stopped and stopped.endswith("run kube32-build link start\n")
+    assert "/dev/ttyUSB7" in stopped and stopped.endswith("run kube32-build link start")
     with (record.folder / LOCK).open("wb") as lock:
         files.lock(lock.fileno())
         unplugged = complaint(tmp_path, "kube32-dk")
