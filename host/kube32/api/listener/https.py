@@ -102,7 +102,9 @@ class Front:
             target = _ABSOLUTE.sub("/", target)
         path, mark, query = target.partition("?")
         transport = request.transport
-        if (request.method != "GET" or "/proxy" in path) and was_reset(transport):
+        has_effect = request.method != "GET" or "/proxy" in path
+        # A forwarded connection has no socket to ask.
+        if has_effect and self._remote and was_reset(transport):
             return web.Response(status=503)
         response = await self._dispatch(
             Request(
