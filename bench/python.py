@@ -169,10 +169,10 @@ def _native() -> list[str]:
 def session(folder: Path, programs: list[str], memory_bytes: int, stack_bytes: int = 0) -> Path:
     """Writes a script for `k32core script` that starts each packed program in a new pod, and prints its log."""
     module, script = folder / "runtime.wasm", folder / "session.txt"
-    # A session has only the volume /data.
-    module.write_bytes(runtime.runtime().data.replace(b"/python/code", b"/data/py-cod"))
+    # A session has only the volume /data. The path keeps its end, which the linker shares with the name `code`.
+    module.write_bytes(runtime.runtime().data.replace(b"/python/code", b"/data/pycode"))
     start = f"module {quote(str(module))} pod memory={memory_bytes} stack={stack_bytes}"
-    lines = (f"{start}\nput py-cod {quote(program)}\nbegin\nsaid\n" for program in programs)
+    lines = (f"{start}\nput pycode {quote(program)}\nbegin\nsaid\n" for program in programs)
     script.write_text("".join(lines), encoding="utf-8")
     return script
 

@@ -242,9 +242,9 @@ print(json.dumps(list(parts(4))))
 def test_a_python_pod_has_the_same_output_and_snapshot(load, agreed, tmp_path):
     packed = archive.program({"main.py": runtime.compiler().compile("main.py", PROGRAM)})
     module = runtime.runtime().data.replace(
-        b"/python/code", b"/data/py-cod"
+        b"/python/code", b"/data/pycode"
     )  # a session has only this volume
-    lines = [load(module, "pod memory=131072"), f"put py-cod {word(packed)}", "begin", "said"]
+    lines = [load(module, "pod memory=131072"), f"put pycode {word(packed)}", "begin", "said"]
     answers, entries = agreed([*lines, f"capture {word(tmp_path / 'pod.k32s')}"])
     assert str(7**33 // 3) in answers[3] and answers[4].startswith("ok ")
     assert entries > 0

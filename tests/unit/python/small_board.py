@@ -25,7 +25,7 @@ def runner(folder, stack=STACK):
             return core.stdout.readline().strip()
 
         def run(program):
-            for line in (start, f"put py-cod {quote(program)}", "time 0"):
+            for line in (start, f"put pycode {quote(program)}", "time 0"):
                 assert ask(line) == "ok"
             answer, now_ms = ask("begin"), 0
             while answer.startswith(("ok", "waits time")) and now_ms < 20000:

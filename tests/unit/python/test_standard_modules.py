@@ -138,4 +138,4 @@ def test_rename_replaces_a_file(tmp_path):
     """
     with small_board.runner(tmp_path) as run:
         log = run(packed(source, archive.EXITS_AT_END).decode())
-    assert log == ["refused", "['last', 'py-cod'] ('last', 32768, 0, 5) whole"]
+    assert log == ["refused", "['last', 'pycode'] ('last', 32768, 0, 5) whole"]
