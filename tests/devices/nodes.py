@@ -30,7 +30,7 @@ class Driver:
             return {"driver": self.kind, **wiring}
         spec = {"driver": "own", "i2c": {"address": drivers.ADDRESS}, **wiring}
         if self.kind not in drivers.PYTHON:
-            return spec | {"image": self._pushed(self.kind, drivers.c_module(self.kind)), "memory": "8Ki"}
+            return spec | {"image": self._pushed(self.kind, drivers.c_module(self.kind)), "memory": "12Ki"}
         image = self._pushed("python", runtime.runtime().data)
         return spec | {
             "image": image,

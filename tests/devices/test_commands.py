@@ -17,7 +17,7 @@ from tests.e2e.python.cluster import write
 from tests.e2e.support.desk import CORE, HARDWARE, Desk
 from tests.support.checking import texts
 
-CONFIG = {"max-on-s": 3, "max-age-s": 9, "GAIN_1": 2}
+CONFIG = {"restore": True, "max-age-s": 9, "GAIN_1": 2}
 PROBE = """
     from kube32 import driver
     lines = driver.frames(driver.uart())
@@ -37,13 +37,13 @@ def named(warnings):
     [
         (
             "driver.readings(on='bool')\ndriver.action('beep', on=bool)\nprint('gain-1')",
-            ["max-on-s", "GAIN_1"],
+            ["restore", "GAIN_1"],
         ),
         (drivers.PYTHON["python-0.4.0-bus"], ["GAIN_1"]),
         ("@driver.output\ndef f(on): driver.setting('gain-1')", []),
-        ("[driver.setting(f'gain-{n}') for n in (1, 2)]", ["max-on-s"]),
-        ("from kube32.driver import setting as get\n[get(key) for key in ['gain.1']]", ["max-on-s"]),
-        ("import os\ndriver.pin(os.getenv('CONFIG_GAIN_1'))", ["max-on-s"]),
+        ("[driver.setting(f'gain-{n}') for n in (1, 2)]", ["restore"]),
+        ("from kube32.driver import setting as get\n[get(key) for key in ['gain.1']]", ["restore"]),
+        ("import os\ndriver.pin(os.getenv('CONFIG_GAIN_1'))", ["restore"]),
     ],
 )
 def test_the_settings_that_python_does_not_use_are_named(source, unused, tmp_path):
@@ -59,7 +59,7 @@ def test_the_settings_that_python_does_not_use_are_named(source, unused, tmp_pat
 def test_the_settings_that_c_does_not_use_are_named():
     device = {"metadata": {"name": "a"}, "spec": {"config": CONFIG}}
     assert named(texts(unused_settings.in_module(device, drivers.c_module("c-pin")))) == ["GAIN_1"]
-    assert named(texts(unused_settings.in_module(device, drivers.compile_c(str)))) == ["max-on-s", "GAIN_1"]
+    assert named(texts(unused_settings.in_module(device, drivers.compile_c(str)))) == ["restore", "GAIN_1"]
 
 
 def test_a_transmitter_gets_the_pin_of_its_device(tmp_path):

@@ -237,7 +237,7 @@ async def test_the_command_line_and_a_removal_reach_each_output(garden, monkeypa
 
     description = await remote.description()
     for config, start in (
-        ({"max-on-s": 3, "lawn.max-on-s": 3}, "max-on-s is ambiguous beside the outputs lawn, beds;"),
+        ({"max-on-s": 3, "lawn.max-on-s": 3}, "max-on-s is ambiguous beside the outputs beds, lawn;"),
         ({"lwan.max-on-s": 3}, "lwan.max-on-s limits nothing"),
     ):
         assert next(faulty_limits(config, description))[1].startswith(start)

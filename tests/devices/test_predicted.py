@@ -90,7 +90,7 @@ def test_check_names_what_does_not_fit_the_driver(tmp_path):
       relays:
         driver: relays.py
         config:
-          lwan.max-on-s: 8  # warning: no output 'lwan'; did you mean 'lawn'?
+          lwan.max-on-s: 8  # error: no output 'lwan'; did you mean 'lawn'?
           pump.max-on-s: 15m  # error: pump.max-on-s is '15m', but must be from 0.001 to 604800
           pump.initial: true  # error: must be false for an output with pump.max-on-s
           all.restore: always  # error: write true or false

@@ -77,7 +77,7 @@ def faulty_limits(config: Obj, description: Obj) -> Iterator[tuple[str, str]]:
                 f"{key} limits nothing, because the driver declares no output; declare one, or remove it",
             )
         elif not owner and main and len(outputs) > 1:
-            others = ", ".join(name for name in outputs if name != main)
+            others = ", ".join(sorted(name for name in outputs if name != main))
             forms = f"{main}.{_LIMIT} for only the main output, or all.{_LIMIT} to include them"
             yield key, f"{key} is ambiguous beside the outputs {others}; write {forms}"
 
