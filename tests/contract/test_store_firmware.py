@@ -189,6 +189,7 @@ CASES = {
     "a controller's write comes within a second": ("-", "agent", {"data": {"v": "1"}}, {"data": {"v": "2"}}),
     "a binding is durable": ("-", "agent", {"spec": {}}, {"spec": {"nodeName": "n"}}),
     "a finalizer is durable": ("-", "agent", {"spec": {}}, {"metadata": {"finalizers": ["f"]}, "spec": {}}),
+    "a guard is durable": ("-", "agent", {}, {"metadata": {"annotations": {"kube32.io/guards": "a:b.on"}}}),
     "a status comes within a second": ("-", "agent", {"status": {}}, {"status": {"phase": "Running"}}),
     "an empty status is no status": ("-", "agent", {"status": None}, {}),
     "the start of a restored pod is durable": (

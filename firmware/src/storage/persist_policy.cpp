@@ -87,6 +87,10 @@ bool is_restored(const Json &pod) {
     return !pod.text(pod.member(annotations, K32_NAME_RESTORE_FROM)).empty();
 }
 
+uint32_t guards(const Json &pod) {
+    return given(pod, pod.member(0, "metadata", "annotations"), K32_NAME_GUARDS);
+}
+
 // The status of the condition Ready.
 uint32_t ready(const Json &node) {
     const uint32_t conditions = node.member(0, "status", "conditions");
@@ -146,6 +150,10 @@ Persist of_agent(const Rule &rule, const Json &before, const Json &after) {
     }
     if (rule.kind == "Pod" && is_restored(after) && has_started(after) && !has_started(before)) {
         // From now on every other copy of the pod's state is superseded.
+        return durable;
+    }
+    if (rule.kind == "Pod" && differs(before, guards(before), after, guards(after))) {
+        // After a power cut, a driver starts before the controller could write them again.
         return durable;
     }
     if (rule.kind == "Checkpoint") {

@@ -90,6 +90,9 @@ def _of_agent(kind: str, old: Obj, new: Obj, status: Persist) -> Persist:
     ):
         # From now on every other copy of the pod's state is superseded.
         return Persist.DURABLE
+    if kind == "Pod" and annotation(old, NAMES.ann_guards) != annotation(new, NAMES.ann_guards):
+        # After a power cut, a driver starts before the controller could write them again.
+        return Persist.DURABLE
     if kind == "Checkpoint" and _facts(old) != _facts(new):
         return Persist.DURABLE
     if kind == "Node" and (

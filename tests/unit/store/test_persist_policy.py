@@ -70,6 +70,16 @@ def test_what_is_not_made_again_is_durable_though_controllers_write_it(old: Obj,
     assert of(POD, old, new) == Persist.DURABLE
 
 
+def test_a_drivers_guards_are_durable_because_it_starts_before_the_controllers() -> None:
+    def guarded(words: str) -> Obj:
+        return obj(annotations={NAMES.ann_guards: words})
+
+    one, other = guarded("well:pump.on"), guarded("porch:pump.on")
+    for old, new in [(obj(), one), (one, other), (one, obj())]:
+        assert of(POD, old, new) == Persist.DURABLE
+    assert of(POD, one, one | {"status": {"phase": "Running"}}) == Persist.CONTROLLER
+
+
 def test_a_checkpoints_phase_and_nodes_are_durable_and_its_other_facts_may_wait() -> None:
     assert of(CHECKPOINT, obj({"phase": "Saving"}), obj({"phase": "Moving"})) == Persist.DURABLE
     assert of(CHECKPOINT, obj({"targetNode": "a"}), obj({"targetNode": "b"})) == Persist.DURABLE
