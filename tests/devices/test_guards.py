@@ -1,5 +1,7 @@
 """Guards, interlocks and limits of every kind of output, on a fake clock. Levels are read at the pin or the relay."""
 
+import textwrap
+
 import pytest
 
 from kube32.contract.outputs import MOST_GUARD_BYTES, reason_text
@@ -331,6 +333,16 @@ def test_a_bare_limit_leaves_no_output_out(language, has_main):
     for levels in ("11", "01", "00"):
         assert device.levels[1:] == levels
         device.run(2.1)
+
+
+def test_a_block_without_a_file_outlasts_a_reload():
+    source = drivers.PYTHON["python-bus"]
+    device = rig.Driver(source)
+    assert device.send({"action": "block", "rule": "dry run"})["blocked_by"] == "dry run"
+    device.files["/python/code"] = rig.python.packed(textwrap.dedent(source) + "\nprint('reloaded')")
+    device.run(1)
+    assert "reloaded" in device.log
+    assert device.send(ON)["error"] == "blocked by dry run"
 
 
 def test_a_limit_without_an_output_is_refused():

@@ -18,6 +18,7 @@ from kube32.python import program
 
 LIMIT = 60 << 10
 _STEP = 64
+_FRAGMENTED_STEPS = 4
 _BUFFER = "import _k32\nbuffer = bytearray(int(_k32.getenv('BUFFER')))\n"
 _DEVICE = {"DEVICE_NAME": "a", "DEVICE_INTERVAL_MS": "1000", "DEVICE_TOPIC": "a", "DEVICE_DRIVER": "a"}
 _LOGGER = """
@@ -135,7 +136,9 @@ def largest_buffer(name, folder):
     while high - low > 1:
         middle = (low + high) // 2
         low, high = (middle, high) if holds(middle * _STEP) else (low, middle)
-    return low * _STEP
+    # Fragmentation can make a size fail although a slightly larger one fits.
+    larger = [size for size in range(high + 1, high + _FRAGMENTED_STEPS) if holds(size * _STEP)]
+    return max(larger, default=low) * _STEP
 
 
 if __name__ == "__main__":

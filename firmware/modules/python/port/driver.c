@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "py/objlist.h"
+#include "py/objstr.h"
 #include "py/objtuple.h"
 
 #include "port.h"
@@ -40,10 +41,22 @@ typedef struct {
 } PythonOutput;
 MP_REGISTER_ROOT_POINTER(void *newest_output);
 
-// It is not on the heap, so that its block outlasts a reload.
-static PythonOutput main_output;
+// It is on the heap, so that a program without one does not pay for it.
+MP_REGISTER_ROOT_POINTER(void *main_output);
 static int64_t library_due_ms;
 static uint32_t write_count;
+
+NOINLINE void replace_heap_keeping_output(void (*replace)(void)) {
+    PythonOutput kept;
+    const PythonOutput *old = MP_STATE_VM(main_output);
+    if (old) {
+        kept = *old;
+    }
+    replace();
+    if (old) {
+        MP_STATE_VM(main_output) = memcpy(m_new(PythonOutput, 1), &kept, sizeof kept);
+    }
+}
 
 static mp_obj_t owner_of(const OutputPart *part) {
     return ((const PythonOutput *)part)->owner;
@@ -52,7 +65,7 @@ static mp_obj_t owner_of(const OutputPart *part) {
 // None stands for the main output. The result is NULL if the output has not started.
 NOINLINE static OutputPart *find_part(mp_obj_t owner) {
     OutputPart *part = CALLS[CALL_WRITE] ? first_part : NULL;
-    while (part && (owner == mp_const_none ? part != &main_output.part : owner_of(part) != owner)) {
+    while (part && (owner == mp_const_none ? part != MP_STATE_VM(main_output) : owner_of(part) != owner)) {
         part = part->next;
     }
     return part;
@@ -174,12 +187,16 @@ enum { OWNER, NAME, KEEPS_LEVEL, BRIGHTNESS, INITIAL, RESTORE, MAX_ON_S, IS_MOME
 // Raises ValueError for an invalid setting.
 static mp_obj_t start_output(size_t count, const mp_obj_t *arguments) {
     (void)count;
-    PythonOutput *created = &main_output;
     Text name = text_of(arguments[NAME]);
-    if (text_is(name, "on")) {
-        name.length = 0;
-    } else {
+    const bool is_main = text_is(name, "on");
+    PythonOutput *created = is_main ? MP_STATE_VM(main_output) : NULL;
+    if (!created) {
         created = m_new0(PythonOutput, 1);
+    }
+    if (is_main) {
+        name.length = 0;
+        MP_STATE_VM(main_output) = created;
+    } else {
         created->older = MP_STATE_VM(newest_output);
         MP_STATE_VM(newest_output) = created;
     }
@@ -379,7 +396,12 @@ static mp_obj_t count_writes(void) {
 }
 static MP_DEFINE_CONST_FUN_OBJ_0(count_writes_obj, count_writes);
 
+// A text takes no heap here.
+static const MP_DEFINE_STR_OBJ(no_output_obj,
+                               "max-on-s limits nothing, because the driver declares no output");
+
 static const mp_rom_map_elem_t driver_members[] = {
+    {MP_ROM_QSTR(MP_QSTR_NO_OUTPUT), MP_ROM_PTR(&no_output_obj)},
     {MP_ROM_QSTR(MP_QSTR_set_timer), MP_ROM_PTR(&set_library_timer_obj)},
     {MP_ROM_QSTR(MP_QSTR_max_age), MP_ROM_PTR(&max_age_obj)},
     {MP_ROM_QSTR(MP_QSTR_bind), MP_ROM_PTR(&bind_outputs_obj)},

@@ -227,10 +227,14 @@ static void start_main(const void *unused) {
     resume_main(unused);
 }
 
+static void replace_heap(void) {
+    start_vm(&__stack_high, (uintptr_t)&__stack_high, &__heap_base, (char *)NULL + memory_end);
+}
+
 static void start_program(void) {
     close_dropped_files(true);
     close_dropped_sockets(true);
-    start_vm(&__stack_high, (uintptr_t)&__stack_high, &__heap_base, (char *)NULL + memory_end);
+    replace_heap_keeping_output(replace_heap);
     reset_schedule();
     begin_call(FIRST_SLICE_MS);
     guarded(start_main, NULL, IS_FATAL);

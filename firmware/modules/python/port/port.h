@@ -111,6 +111,8 @@ void summarize_failures(void);
 enum { TICK_MS = 100 }; // as in model/python_pods.py
 int64_t driver_due_ms(void);
 void tick_driver(const void *unused);
+// Calls `replace`, and copies the main output to the new heap, so that its block outlasts a reload.
+void replace_heap_keeping_output(void (*replace)(void));
 
 // --- host.c
 

@@ -134,7 +134,7 @@ def handle(head: bytes, body: bytes) -> None:
     if path:
         status, refusal = 404, "no such path"
     elif not any_output and _getenv("CONFIG_MAX_ON_S"):
-        status, refusal = 503, "max-on-s limits nothing, because the driver declares no output"
+        status, refusal = 503, _k32driver.NO_OUTPUT
     elif method == b"POST" and (actions or any_output):
         status, refusal = sys.modules["kube32._driver_actions"].act(sys.modules[__name__], body)
     elif method != b"GET":
