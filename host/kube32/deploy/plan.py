@@ -129,7 +129,8 @@ class Plan:
     capacity: list[str] = field(default_factory=list)
     """The lines of a table of use against capacity, for each board."""
     home: str = ""
-    """As in Wanted."""
+    renamed_nodes: dict[str, str] = field(default_factory=dict)
+    """These two are as in Wanted."""
     layout: Layout = field(default_factory=Layout)
     note_digests: set[str] = field(default_factory=set)
     has_reserved_modules: bool = False

@@ -71,6 +71,7 @@ async def _make(cluster: Cluster, wanted: Wanted, options: Options) -> Plan:
         program=wanted.program,
         descriptions=wanted.descriptions,
         home=wanted.home,
+        renamed_nodes=wanted.renamed_nodes,
     )
     await workloads.complete(cluster, plan, wanted)
     if wanted.python_programs:
@@ -332,7 +333,13 @@ def compile_rules(plan: Plan, name: str, devices: list[Obj], descriptions: dict[
     homes = {step.node for step in plan.steps} - {""} or _boards(found) or set(found.nodes or ())
     fallback = min(homes) if (plan.steps and homes) or len(homes) == 1 else ""
     compiled = compile_text(
-        plan.text, plan.rules_file, devices, descriptions, plan.node, plan.home or fallback
+        plan.text,
+        plan.rules_file,
+        devices,
+        descriptions,
+        plan.node,
+        plan.home or fallback,
+        renamed_nodes=plan.renamed_nodes,
     )
     for obj in (*compiled.numbers, compiled.summary):
         claim(obj, found.summaries.get(name, {}), plan.project, force=plan.force)

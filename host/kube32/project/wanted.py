@@ -45,6 +45,8 @@ class Wanted:
     secrets_file: str = "secrets.yaml"
     """The file that gives the `secrets`."""
     rules_text: str = ""
+    renamed_nodes: dict[str, str] = field(default_factory=dict)
+    """The node of a test that stands for each one that the rules name."""
 
     @property
     def has_private_page(self) -> bool:
@@ -112,7 +114,14 @@ class Wanted:
         known = {name_of(device): device for device in (*(others or []), *self.devices)}
         home = next(filter(None, map(node_of, self.devices)), self.home)
         return compile_text(
-            self.rules_text, self.rules, list(known.values()), self.descriptions, self.node, home, errors
+            self.rules_text,
+            self.rules,
+            list(known.values()),
+            self.descriptions,
+            self.node,
+            home,
+            errors,
+            self.renamed_nodes,
         )
 
 

@@ -99,10 +99,12 @@ def compile_text(
     numbers_on: str = "",
     default_node: str = "",
     errors: Errors = FIRST_ERROR,
+    renamed_nodes: Mapping[str, str] | None = None,
 ) -> Compiled:
     """`descriptions` are those of running drivers, by the Device's name. Raises UserError.
 
     `numbers_on` is the node for all numbers, and `default_node` for those that would otherwise have none.
+    `renamed_nodes` replace the nodes that the file names.
     """
     by_name = {name_of(device): device for device in devices}
     catalog = {name: known(device, (descriptions or {}).get(name)) for name, device in by_name.items()}
@@ -111,6 +113,9 @@ def compile_text(
         rule_set, catalog = reader.read(text, path, catalog, zone, errors.at(Place(path)))
         rule_set = replace(rule_set, warnings=tuple(replace(each, file=path) for each in rule_set.warnings))
         program = encode(rule_set, catalog)
+        for spec in rule_set.numbers.values():
+            if renamed_nodes and spec.get("nodeName") in renamed_nodes:
+                spec["nodeName"] = renamed_nodes[spec["nodeName"]]
         nodes = {name: catalog[name].node for name in rule_set.devices if name not in rule_set.numbers}
         for name in nodes:
             if labels_of(by_name[name]).get(LABEL) == rule_set.name:

@@ -1,79 +1,44 @@
-"""A temporary cluster, run by `kube32-sim up` with its own data directory, kubeconfig and port."""
+"""The temporary cluster of a test, with its clock, its mocks and its faults."""
 
 import asyncio
 import base64
-import os
 import ssl
-import sys
-import tempfile
 import time
-from contextlib import suppress
 from dataclasses import asdict
 from datetime import tzinfo
-from pathlib import Path
 from types import TracebackType
 from typing import Self
 
 import orjson
 
-from kube32.client.cluster import Target
 from kube32.client.http import HttpTransport
-from kube32.conformance.runner import uninterrupted
-from kube32.conformance.simulator import SIMULATOR
-from kube32.console.errors import UserError
 from kube32.contract import NAMES
 from kube32.net import mock_log
 from kube32.system import files, processes
 from kube32.system.disk import write_atomic
-from kube32.system.sockets import free_port, is_free
 from kube32.testing import mock_server
+from kube32.testing.temporary import Temporary
 from kube32.testing.world import Clock, Mock
 
 NAME = "test"
 WORKER = f"{NAME}-board"
-_HOST = "127.0.0.1"
-_TRIES = 5
-# Waits for the end of its input, so that it also cleans up if this process is killed.
-_JANITOR = f"""
-import os, shutil, subprocess, sys
-_, folder, *simulator = sys.argv
-sys.stdin.readline()
-for name in sorted(os.listdir(folder), reverse=True):
-    if name == "{NAME}" or name.startswith("{WORKER}"):
-        subprocess.run([*simulator, "rm", name])
-shutil.rmtree(folder, ignore_errors=True)
-"""
 
 
-class TemporaryCluster:
+class TemporaryCluster(Temporary):
     """An async context manager. `options` are those of `kube32-sim up`."""
 
     def __init__(self, *options: str) -> None:
-        self._options = options
+        super().__init__("test", NAME, ["--no-ingress", *options])
         self._names = [NAME]
         self._offset_s = 0.0
         self._mocks: list[Mock] = []
         self._mock_server: asyncio.Server | None = None
 
     async def __aenter__(self) -> Self:
-        self._folder = Path(tempfile.mkdtemp(prefix="kube32-test-"))
-        self.target = Target(self._folder / "kubeconfig", "", "")
+        await super().__aenter__()
         self._clock_file, self._mocks_file = self._folder / "clock.txt", self._folder / "mocks.json"
-        own = {
-            "KUBE32_HOME": str(self._folder),
-            "KUBECONFIG": str(self.target.kubeconfig),
-            "KUBE32_POD_CLOCK": str(self._clock_file),
-            "KUBE32_MOCKS": str(self._mocks_file),
-        }
-        self._environment = {**os.environ, **own}
-        self._janitor = await asyncio.create_subprocess_exec(
-            *(sys.executable, "-I", "-S", "-c", _JANITOR, str(self._folder), *SIMULATOR),
-            stdin=asyncio.subprocess.PIPE,
-            stdout=asyncio.subprocess.DEVNULL,
-            stderr=asyncio.subprocess.DEVNULL,
-            env=self._environment,
-            **processes.DETACHED,
-        )
+        self._environment["KUBE32_POD_CLOCK"] = str(self._clock_file)
+        self._environment["KUBE32_MOCKS"] = str(self._mocks_file)
         return self
 
     async def __aexit__(
@@ -81,20 +46,7 @@ class TemporaryCluster:
     ) -> None:
         if self._mock_server:
             self._mock_server.close()
-        await uninterrupted(self._janitor.communicate(b"\n"))
-
-    async def start(self) -> None:
-        """Returns when all nodes are Ready. Raises UserError."""
-        for tries_left in reversed(range(_TRIES)):
-            port = free_port(_HOST)
-            try:
-                await self._run("up", NAME, "--listen", f"{_HOST}:{port}", "--no-ingress", *self._options)
-                return
-            except UserError:
-                # Another program may have taken the port since it was found free.
-                was_taken = not (self._folder / NAME).exists() and not is_free(_HOST, port)
-                if not (tries_left and was_taken):
-                    raise
+        await super().__aexit__(kind, error, trace)
 
     async def add_worker(self, server: str, token: str, *options: str, name: str = WORKER) -> None:
         """Adds a simulator node as a process that outlives the control plane's. Raises UserError.
@@ -173,32 +125,3 @@ class TemporaryCluster:
                 except BlockingIOError:  # the node runs, so its process ID is current
                     processes.send_signal(orjson.loads(ready.read_bytes())["pid"], processes.KILL)
                     files.lock(lock.fileno(), shared=True, wait=True)
-
-    async def _run(self, *arguments: str) -> None:
-        process = await asyncio.create_subprocess_exec(
-            *SIMULATOR,
-            *arguments,
-            stdin=asyncio.subprocess.DEVNULL,
-            stdout=asyncio.subprocess.PIPE,
-            stderr=asyncio.subprocess.STDOUT,
-            env=self._environment,
-        )
-        assert process.stdout is not None
-        lines = []
-        try:
-            async for line in process.stdout:
-                lines.append(line.decode(errors="replace").rstrip())
-                if lines[-1].startswith(("Building", "Warning: ")):
-                    print(lines[-1], file=sys.stderr, flush=True)
-            await process.wait()
-        finally:
-            if process.returncode is None:
-                with suppress(ProcessLookupError):
-                    process.terminate()
-                await process.wait()
-        if process.returncode:
-            cause = (
-                "\n".join(lines).rpartition("kube32-sim: ")[2]
-                or f"kube32-sim exited with status {process.returncode}"
-            )
-            raise UserError(f"the temporary cluster failed: {cause}")

@@ -55,6 +55,8 @@ class Run:
     results: list[Result]
     findings: Findings = field(default_factory=Findings)
     _projects: list[Wanted] = field(default_factory=list)
+    _pins: list[str] = field(default_factory=list)
+    """The options that give a simulated node the project's board."""
     _seen: dict[str, dict[int, Observation]] = field(default_factory=dict)
     _reported_hosts: set[tuple[str, str]] = field(default_factory=set)
 
@@ -63,7 +65,7 @@ class Run:
         self._projects = read(self.folder, self.plan)
         subject = subject_of(self._projects, NAME, self.lines)  # fails before a cluster starts
         subject.check(self.plan)
-        pins = ["--hardware", hardware] if hardware else []
+        pins = self._pins = ["--hardware", hardware] if hardware else []
         second = ["--nodes", "2"] if subject.has_code else []
         is_worker = self.plan.first(lambda action: action == Disruption(STOP)) is not None
         if not is_alone:  # the simulated board takes the role whose limits apply
@@ -122,6 +124,10 @@ class Run:
             pins = ["--hardware", neighbor.hardware] if neighbor.hardware else []
             await nodes.add_worker(cluster.server, (await invite(cluster, name))["token"], *pins, name=name)
         subject = subject_of(self._projects, node, self.lines, strict=self.plan.strict)
+        for name in subject.boards:
+            token = (await invite(cluster, name))["token"]
+            await nodes.add_worker(cluster.server, token, *self._pins, name=name)
+        boards += subject.boards
         steps = Steps(
             replace(cluster, namespace=subject.namespace),
             nodes,

@@ -1,4 +1,4 @@
-"""What a test deploys: a project with everything on one node, and perhaps others on further nodes."""
+"""What a test deploys: a project on the boards that its Devices name, and perhaps others on further boards."""
 
 import copy
 from collections.abc import Awaitable, Callable, Sequence
@@ -11,18 +11,19 @@ from kube32.client.cluster import Cluster
 from kube32.console.errors import UserError
 from kube32.deploy import planning, workflow
 from kube32.deploy.plan import Options
-from kube32.model.objects import Obj, name_of, namespace_of
+from kube32.model.names import is_dns_label
+from kube32.model.objects import Obj, name_of, namespace_of, node_of
 from kube32.operations.objects import short_title
 from kube32.operations.source_lines import SourceLines
 from kube32.page.objects import name_for as page_name_for
-from kube32.project import device_project, manifests
+from kube32.project import device_project, manifests, nodes
 from kube32.project import folder as project_folder
 from kube32.project import program as project_program
 from kube32.project.program import Program
 from kube32.project.wanted import Wanted
 from kube32.testing import host_ports as testing_host_ports
 from kube32.testing import step_checks
-from kube32.testing.cluster import NAME, WORKER
+from kube32.testing.cluster import WORKER
 from kube32.testing.plan import Plan
 
 
@@ -42,10 +43,12 @@ class Subject:
     _rules: dict[str, str] = field(default_factory=dict)
     """The pod of each project's rules, by the project's node."""
     _homes: dict[str, str] = field(default_factory=dict)
-    """The node of each of the `devices` that belongs to another project."""
+    """The node of each of the `devices` that is not on the tested board."""
     _projects: Sequence[Wanted] = ()
     _host_ports: dict[str, int] = field(default_factory=dict)
     """The port of this computer that stands for each host port of the workload, as of "53/udp"."""
+    boards: Sequence[str] = ()
+    """The project's nodes beside the tested board."""
 
     def check(self, plan: Plan) -> None:
         """Raises UserError for the first step that cannot apply."""
@@ -63,7 +66,7 @@ def _neighbor_nodes(plan: Plan | None) -> list[str]:
 def read(folder: Path, plan: Plan | None = None) -> list[Wanted]:
     """The plan's other projects, and then the one in the folder. Raises UserError."""
     secrets = plan.secrets if plan else {}
-    projects = [project_folder.read(folder, "", manifests.PodFlags(node=NAME), secrets=secrets)]
+    projects = [project_folder.read(folder, "", manifests.PodFlags(), secrets=secrets)]
     for neighbor, board in zip(plan.neighbors if plan else (), _neighbor_nodes(plan), strict=True):
         other = project_folder.read(neighbor.folder, "", manifests.PodFlags(node=board), secrets=secrets)
         if any(other.project == each.project for each in projects):
@@ -77,13 +80,16 @@ def read(folder: Path, plan: Plan | None = None) -> list[Wanted]:
 
 
 def subject_of(read: Sequence[Wanted], node: str, lines: SourceLines, *, strict: bool = False) -> Subject:
-    """A copy of the projects that were `read`, with everything of the last one on `node`. Raises UserError."""
+    """A copy of the projects that were `read`, of which the last has `node` as its tested board. Raises UserError."""
     projects = copy.deepcopy(list(read))
     wanted = projects[-1]
-    _move(wanted, node)
+    boards = _further_boards(wanted)
+    for project in projects[:-1]:
+        _move(project, project.node, {})
+    _move(wanted, node, boards)
     for project in projects:
         _close_ports(project)
-    host_ports = {project.node: _move_host_ports(project) for project in projects}
+    host_ports = [_move_host_ports(project) for project in projects]
     ordered = _in_order(projects)
     warnings: list[str] = []
 
@@ -102,15 +108,13 @@ def subject_of(read: Sequence[Wanted], node: str, lines: SourceLines, *, strict:
 
     namespace = wanted.namespace or "default"
     devices: dict[str, Obj] = {}
-    homes: dict[str, str] = {}
     rule_pods: dict[str, Obj] = {}
     for project, rules in ordered:
         space = project.namespace or "default"
         objects = [obj for obj in project.objects + rules if (namespace_of(obj) or space) == namespace]
         devices |= _devices_in(objects)
-        homes |= {} if project is wanted else dict.fromkeys(_devices_in(objects), project.node)
         if rules and space == namespace:
-            rule_pods[project.node] = next(obj for obj in rules if obj["kind"] == "Pod")
+            rule_pods[project.node or node] = next(obj for obj in rules if obj["kind"] == "Pod")
     main = wanted.program.main if wanted.program else rule_pods.get(node, {})
     has_workload = bool(main) and main["kind"] != "Device"
     return Subject(
@@ -123,19 +127,35 @@ def subject_of(read: Sequence[Wanted], node: str, lines: SourceLines, *, strict:
         warnings,
         _shares_name=has_workload and name_of(main) in devices,
         _rules={board: name_of(pod) for board, pod in rule_pods.items()},
-        _homes=homes,
+        _homes={name: node_of(obj) for name, obj in devices.items() if node_of(obj) not in ("", node)},
         _projects=projects,
-        _host_ports=host_ports[wanted.node],
+        _host_ports=host_ports[-1],
+        boards=list(boards.values()),
     )
 
 
-def _move(wanted: Wanted, node: str) -> None:
-    """Gives the result of reading the project with another --node."""
-    wanted.node = node
-    for entry in wanted.entries:
-        device_project.bind(entry.device, node)
-    if wanted.page:
-        wanted.page.node = node
+def _further_boards(wanted: Wanted) -> dict[str, str]:
+    """The test's name for each node of the Devices but the first, which is the tested board. Raises UserError."""
+    named = nodes.of_devices(wanted)
+    nodes.check_count(len(named))
+    boards = {}
+    for number, node in enumerate(named[1:], 2):
+        is_usable = node[0].isalpha() and is_dns_label(f"{WORKER}-{node}")  # other projects' have numbers
+        boards[node] = f"{WORKER}-{node}" if is_usable else f"{WORKER}-1-{number}"
+    return boards
+
+
+def _move(wanted: Wanted, node: str, boards: dict[str, str]) -> None:
+    """Puts what names one of `boards` on that, and the rest on `node`. Without any, that is what --node does."""
+    if boards:
+        wanted.renamed_nodes = dict.fromkeys(nodes.of_project(wanted), node) | boards
+    else:
+        wanted.node = node
+    wanted.home = wanted.home and boards.get(wanted.home, node)
+    for device in wanted.devices:
+        device_project.bind(device, boards.get(nodes.named_by(device), node))
+    if wanted.page and (wanted.page.node or not boards):
+        wanted.page.node = boards.get(wanted.page.node, node)
     if (program := wanted.program) and program.flags.node != node:
         program.flags = replace(program.flags, node=node)
         project_program.fill(program)
@@ -144,7 +164,7 @@ def _move(wanted: Wanted, node: str) -> None:
 def _close_ports(wanted: Wanted) -> None:
     if wanted.program:
         wanted.closed_ports = {short_title(obj): node_ports_of(obj) for obj in wanted.program.objects}
-        _isolate(wanted.program, wanted.node)
+        _isolate(wanted.program)
     if wanted.page:  # it takes its share of the board, but needs neither a port nor secrets.yaml
         wanted.closed_ports[f"service/{page_name_for(wanted.project)}"] = int(wanted.page.port is not None)
         wanted.page.port, wanted.page.is_public = None, True
@@ -188,12 +208,10 @@ def _devices_in(objects: list[Obj]) -> dict[str, Obj]:
     return {name_of(obj): obj for obj in objects if obj["kind"] == "Device"}
 
 
-def _isolate(workload: Program, node: str) -> None:
+def _isolate(workload: Program) -> None:
     """Removes what ties the objects to the user's cluster: ports of this computer, and choices of nodes."""
     for obj in workload.objects:
         spec = obj.get("spec") or {}
-        if obj["kind"] == "Device":
-            device_project.bind(obj, node)
         if obj["kind"] == "Service" and spec.get("type") in ("NodePort", "LoadBalancer"):
             spec["type"] = "ClusterIP"
             spec.pop("externalTrafficPolicy", None)

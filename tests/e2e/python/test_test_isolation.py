@@ -167,6 +167,36 @@ steps:
     assert run(tmp_path / "remote", *options).returncode == 0
 
 
+def test_the_devices_of_one_project_run_on_the_boards_that_they_name(tmp_path):
+    """Both boards use GPIO 15, which a single one would refuse."""
+    devices = """\
+node: bed
+devices:
+  pump: {driver: switch, pins: {pin: 15}}
+  lamp: {driver: switch, pins: {pin: 16}}
+  valve: {driver: switch, pins: {pin: 17}}
+  bell: {driver: switch, pins: {pin: 15}, nodeName: porch}
+  air: {driver: sht4x, intervalMs: 200, nodeName: porch}
+"""
+    rules = """\
+numbers: {hot: {min: 0, max: 50, initial: 30, node: porch}}
+rules: [{while: air.temperature_c > hot, then: pump on}]
+"""
+    test = """\
+steps:
+- device: bell on
+- wait: {reading: bell.on == true}
+- wait: {pin: 15=low}
+- set: {air: {temperature_c: 31}}
+- wait: {pin: 15=high}
+- stop-control-plane
+- device: lamp on
+- wait: {pin: 16=high}
+"""
+    folder = write(tmp_path / "app", {"devices.yaml": devices, "rules.yaml": rules, "test.yaml": test})
+    assert run(folder).returncode == 0
+
+
 def test_rules_may_use_the_devices_of_another_project_in_either_direction(tmp_path):
     lamp = {
         "lamp/devices.yaml": "devices: {lamp: {driver: switch, pins: {pin: 15}}}",

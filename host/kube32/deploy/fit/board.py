@@ -31,6 +31,7 @@ from kube32.operations import objects as operations_objects
 from kube32.project import manifests, secrets
 from kube32.project import program as project_program
 from kube32.project.files import MANIFEST
+from kube32.project.nodes import named_by
 from kube32.project.page import content
 from kube32.project.wanted import Wanted
 
@@ -82,14 +83,9 @@ def check(wanted: Wanted, board: str, *, is_worker: bool = False, others: list[O
     )
 
 
-def _named_node(obj: Obj) -> str:
-    """The node that a Device or a pod names, also by its selector, or ""."""
-    return node_of(obj) or str((spec_of(obj).get("nodeSelector") or {}).get("kubernetes.io/hostname", ""))
-
-
 def _named_nodes(wanted: Wanted) -> Counter[str]:
     """Each with the number of its Devices."""
-    return Counter(filter(None, map(_named_node, wanted.devices)))
+    return Counter(filter(None, map(named_by, wanted.devices)))
 
 
 def judge(plan: Plan, wanted: Wanted, sites: list[Site]) -> Verdict:
@@ -284,7 +280,7 @@ def _plan_without_cluster(wanted: Wanted, board: str, others: list[Obj] | None) 
     home = max(named, key=named.__getitem__, default=board)
     plan = Plan(wanted.project, Inventory("default", {}, {}, {}, None), program=program)
     for device in wanted.devices:
-        spec_of(device)["nodeName"] = _named_node(device) or home
+        spec_of(device)["nodeName"] = named_by(device) or home
     if program:
         project_program.settle_memory(program, program.main)
     objects = [(entry.device, entry.place) for entry in wanted.entries]
@@ -302,7 +298,7 @@ def _plan_without_cluster(wanted: Wanted, board: str, others: list[Obj] | None) 
             plan.steps.append(Step(obj, place, {}, obj, node_of(obj)))
             continue
         if pod := manifests.pod_of(obj):
-            spec_of(pod)["nodeName"] = (_named_node(pod) if named else "") or home
+            spec_of(pod)["nodeName"] = (named_by(pod) if named else "") or home
         plan.changes.append(Change(obj, {}, obj, [], is_main=program is not None and obj is program.main))
     return plan
 

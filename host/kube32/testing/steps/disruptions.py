@@ -8,6 +8,7 @@ from kube32.client.transport import TransportError
 from kube32.console.errors import UserError
 from kube32.contract import resource_of
 from kube32.model.objects import Obj, containers, name_of, node_of, spec_of, status_of
+from kube32.model.rule_sets import rules_of
 from kube32.operations.migration import checkpoints
 from kube32.testing.host_ports import Clients
 from kube32.testing.incidents import Period
@@ -19,7 +20,7 @@ from kube32.testing.steps.workload import Workload
 
 
 class Disruptions:
-    """`neighbors` are the boards of the other projects. `started` waits until the project runs, and returns its pod."""
+    """`neighbors` are the boards beside the tested one. `started` waits until the project runs, and returns its pod."""
 
     def __init__(
         self,
@@ -86,7 +87,7 @@ class Disruptions:
     async def _stop_control_plane(self) -> None:
         pod = self._workload.last_pod = await self._started()
         await self._test.monitor.poll()
-        if pod and node_of(pod) != self._test.node:
+        if pod and not rules_of(pod) and node_of(pod) != self._test.node:
             raise UserError("the pod has left the board; migrate it back before this step", 1)
         status = status_of(await self._test.cluster.client.get("Node", self._test.node))
         host = next(row["address"] for row in status["addresses"] if row["type"] == "InternalIP")

@@ -63,7 +63,7 @@ class Steps:
     _homes: dict[str, str] = field(default_factory=dict)
     """These two are as in Subject."""
     _neighbors: Sequence[str] = ()
-    """The boards of the other projects."""
+    """The boards beside `node`."""
     _host_ports: dict[str, int] = field(default_factory=dict)
     """As in Subject."""
 
