@@ -46,6 +46,7 @@ def start(cluster: ClusterFolder, record: Record, then: Callable[[], None] = lam
         _start(cluster, record, then)
     except BaseException:
         if new:
+            stop(cluster, lambda _: None, saves=False)  # a signal may have come before the process was known
             files.remove_tree(cluster.path)
         else:
             cluster.write(before)

@@ -1,6 +1,7 @@
 """Being told to end (`timeout`, a service manager, a terminal that closes) is tidied up after like Ctrl-C."""
 
 import signal
+import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
 from types import FrameType
@@ -11,7 +12,9 @@ _SIGNALS = (signal.SIGTERM, HANGUP)
 
 
 def _end(number: int, _: FrameType | None) -> None:
-    raise SystemExit(128 + number)
+    # A parent may pass on a signal that its whole group has received. That must not abort the cleanup.
+    if not isinstance(sys.exception(), KeyboardInterrupt | SystemExit):
+        raise SystemExit(128 + number)
 
 
 @contextmanager
