@@ -1,4 +1,4 @@
-"""What `test` and the commands `conformance` share: the JUnit file, and cleaning up after a signal."""
+"""What commands with temporary clusters share: the JUnit file, and cleaning up after a signal."""
 
 import asyncio
 import signal

@@ -5,18 +5,20 @@ import html
 import signal
 import tempfile
 import webbrowser
-from contextlib import ExitStack, suppress
+from collections.abc import AsyncIterator
+from contextlib import ExitStack, asynccontextmanager, suppress
 from functools import partial
 from pathlib import Path
 
 import click
 
-from kube32.client.cluster import Cluster, run_in_cluster
+from kube32.client.cluster import Cluster, Target, run_in_cluster
 from kube32.client.kubeconfig import KubeconfigError, load_kubeconfig
 from kube32.console.errors import UserError
 from kube32.system import files, loop, shell, sockets
 from kube32.system.disk import write_atomic
 
+ONE_BROWSER = "This URL works only in the first browser to open it."
 _LARGEST_PORT = 65535
 _REDIRECT = """<!doctype html>
 <meta charset="utf-8">
@@ -48,6 +50,25 @@ def _locate(cluster: Cluster, kubeconfig: Path | None) -> str:
     return transport.server
 
 
+@asynccontextmanager
+async def served(cluster: Cluster, target: Target, port: int = 0) -> AsyncIterator[str]:
+    """Serves the web UI of the cluster that `target` has led to, and yields its URL. Raises UserError, ApiError."""
+    from kube32.ui.server import UiServer, listen
+
+    try:
+        sock = listen(port)
+    except OSError as error:
+        raise UserError(f"--port {port}: {sockets.cause(error)}; choose another port") from None
+    about = {"name": cluster.context, "user": cluster.user, "server": cluster.server}
+    server = UiServer(cluster.client, partial(_locate, cluster, target.kubeconfig))
+    with sock:
+        try:
+            await server.start(sock, about, cluster.namespace, everywhere=not target.namespace)
+            yield server.address
+        finally:
+            await server.close()
+
+
 @click.command()
 @click.option(
     "--port",
@@ -60,31 +81,17 @@ def _locate(cluster: Cluster, kubeconfig: Path | None) -> str:
 @click.pass_context
 def ui(context: click.Context, port: int, no_browser: bool) -> None:
     """Open the web UI to operate Devices, view logs and migrate pods."""
-    from kube32.ui.server import UiServer, listen
 
     async def verb(cluster: Cluster) -> int:
-        try:
-            sock = listen(port)
-        except OSError as error:
-            raise UserError(f"--port {port}: {sockets.cause(error)}; choose another port") from None
         stop = asyncio.Event()
         for number in (signal.SIGINT, signal.SIGTERM):
             loop.on_signal(number, stop.set)
-        about = {"name": cluster.context, "user": cluster.user, "server": cluster.server}
-        server = UiServer(cluster.client, partial(_locate, cluster, context.obj.kubeconfig))
-        with sock, ExitStack() as cleanup:
-            try:
-                await server.start(sock, about, cluster.namespace, everywhere=not context.obj.namespace)
-                print(
-                    f"{server.address}\nThis URL works only in the first browser to open it. "
-                    "Press Ctrl-C to exit.",
-                    flush=True,
-                )
+        async with served(cluster, context.obj, port) as address:
+            print(f"{address}\n{ONE_BROWSER} Press Ctrl-C to exit.", flush=True)
+            with ExitStack() as cleanup:
                 if not no_browser and shell.has_screen():
-                    await asyncio.to_thread(webbrowser.open, _redirect_to(server.address, cleanup))
+                    await asyncio.to_thread(webbrowser.open, _redirect_to(address, cleanup))
                 await stop.wait()
-            finally:
-                await server.close()
         return 0
 
     run_in_cluster(context.obj, verb)

@@ -23,19 +23,25 @@ from kube32.project.source import Project
 
 
 async def dev(
-    cluster: Cluster, folder: Path, stop: asyncio.Event, name: str = "", flags: PodFlags | None = None
+    cluster: Cluster,
+    folder: Path,
+    stop: asyncio.Event,
+    name: str = "",
+    flags: PodFlags | None = None,
+    prepare: python_dev.Prepare | None = None,
 ) -> None:
     """Works until `stop` is set. `name` and `flags` are as for deploy.
 
+    `prepare` is given for a temporary cluster, in which nothing remains to be stored or reported at the end.
     Raises UserError if there is nothing to build, if the node does not exist, or if the folder is deleted.
     """
     if flags and flags.node:
         await cluster.check_node(flags.node)
     loop: _Loop | python_dev.Loop
     if Project(folder).is_python or Project(folder).has_only_devices:
-        loop = python_dev.Loop(cluster, folder, stop, name, flags or PodFlags())
+        loop = python_dev.Loop(cluster, folder, stop, name, flags or PodFlags(), prepare)
     else:
-        loop = _Loop(cluster, folder, stop, name, flags or PodFlags())
+        loop = _Loop(cluster, folder, stop, name, flags or PodFlags(), prepare)
     working, stopping = asyncio.ensure_future(loop.run()), asyncio.ensure_future(stop.wait())
     try:
         await asyncio.wait((working, stopping), return_when=asyncio.FIRST_COMPLETED)
@@ -45,19 +51,27 @@ async def dev(
         for task in (working, stopping):
             task.cancel()
         await asyncio.gather(working, stopping, return_exceptions=True)
-        await loop.finish()
+        if prepare is None:
+            await loop.finish()
 
 
 class _Loop:
     """Build, run, wait for the next save."""
 
     def __init__(
-        self, cluster: Cluster, folder: Path, stop: asyncio.Event, name: str, flags: PodFlags
+        self,
+        cluster: Cluster,
+        folder: Path,
+        stop: asyncio.Event,
+        name: str,
+        flags: PodFlags,
+        prepare: python_dev.Prepare | None,
     ) -> None:
         self._cluster = cluster
         self._folder = folder
         self._project = Project(folder)
         self._name, self._flags = name, flags
+        self._prepare = prepare
         self._lines = SourceLines()
         self._logs = PodLogs(cluster, stop.set, self._lines.translate)
         # What has the pods, once something runs, and the project's name.
@@ -112,6 +126,8 @@ class _Loop:
             wanted = project_folder.read(self._folder, self._name, self._flags)
             if wanted.program is None:
                 raise UserError("the project no longer has a program")
+            if self._prepare:
+                await self._prepare(self._cluster, wanted)
             meta = wanted.program.main["metadata"]
             await self._logs.follow(meta["name"], wanted.namespace or self._cluster.namespace)
             report = workflow.reporter(quiet=not first)

@@ -5,6 +5,7 @@ import copy
 import os
 import re
 import sys
+from collections.abc import Awaitable, Callable
 from contextlib import AsyncExitStack, suppress
 from dataclasses import dataclass
 from pathlib import Path
@@ -33,6 +34,9 @@ _FAILURES = (UserError, ApiError, TransportError, TimeoutError)
 _RELOAD_S = 10.0
 _CRASH = re.compile(r"\[python\] the program has exited with code (?!0)")  # as in port/pod.c
 
+Prepare = Callable[[Cluster, Wanted], Awaitable[None]]
+"""Gives a temporary cluster what a version of the project needs, before that is deployed."""
+
 
 @dataclass(frozen=True, slots=True)
 class _Version:
@@ -52,9 +56,16 @@ class Loop:
     """Deploys, then reloads or deploys again after each save."""
 
     def __init__(
-        self, cluster: Cluster, folder: Path, stop: asyncio.Event, name: str, flags: manifests.PodFlags
+        self,
+        cluster: Cluster,
+        folder: Path,
+        stop: asyncio.Event,
+        name: str,
+        flags: manifests.PodFlags,
+        prepare: Prepare | None = None,
     ) -> None:
         self._cluster, self._folder, self._stop, self._name, self._flags = cluster, folder, stop, name, flags
+        self._prepare = prepare
         self._running: _Version | None = None
         self._working: _Version | None = None  # the last one that ran until the next save
         self._crashed: set[str] = set()  # the pods whose reloaded program has failed
@@ -137,6 +148,8 @@ class Loop:
     async def _read(self) -> _Version:
         wanted = await asyncio.to_thread(project_folder.read, self._folder, self._name, self._flags)
         self._cluster = workflow.home(self._cluster, wanted)
+        if self._prepare:
+            await self._prepare(self._cluster, wanted)
         if (program := wanted.program) and program.folder_name:
             if wanted.project not in self._names:
                 found = await inventory.read(self._cluster, needs_devices=False)

@@ -16,7 +16,7 @@ def add_board(options: NodeOptions, flags: NodeFlags) -> None:
     """Labels and resources that the user gave take precedence. Raises UserError."""
     if not flags.hardware:
         raise UserError("--sim-i2c needs --hardware")
-    layout = _layout("devkit" if flags.hardware == "generic" else flags.hardware)
+    layout = layout_of(flags.hardware)
     options.hardware = Board(layout)
     try:
         listed = from_option(flags.i2c_parts)
@@ -41,8 +41,9 @@ def use_real_limits(options: NodeOptions, *, is_worker: bool) -> None:
     options.hardware.real_limits = limits.named(options.hardware.layout.name, is_worker=is_worker)
 
 
-def _layout(name: str) -> Layout:
-    """A broken file of another board matters only if no correct file has the name."""
+def layout_of(name: str) -> Layout:
+    """A broken file of another board matters only if no correct file has the name. Raises UserError."""
+    name = "devkit" if name == "generic" else name
     own = catalog.user_folder()
     if name in catalog.names(own) and (layouts := catalog.board(name, own).hardware):
         return layouts[0]

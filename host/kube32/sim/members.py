@@ -3,7 +3,7 @@
 from collections.abc import Mapping, Sequence
 
 from kube32.console.errors import UserError
-from kube32.sim import background, boards, qemu
+from kube32.sim import background, boards, qemu, simulated_boards
 from kube32.sim.clusters import ClusterFolder, Record
 from kube32.sim.options import check_name
 from kube32.sim.startup import STATE_LOST
@@ -21,6 +21,7 @@ def start_boards(
     """
     _restart_at_new_address(cluster)
     _start_simulated_workers(cluster)
+    _start_simulated_boards(cluster)
     there = {one.name: one for one in cluster.boards() if is_board(one)}
     for place, kind in enumerate(wanted):
         number = wanted[:place].count(kind) + 1
@@ -56,6 +57,15 @@ def start_boards(
             print(f"Waiting for {one.name}, which was started with --alone, to join.", flush=True)
             if not background.wait_for_join(one):
                 print(f"{one.name} has not joined. For the cause, run: kube32-sim logs {one.name}")
+
+
+def add_simulated_boards(cluster: ClusterFolder, wanted: Mapping[str, str]) -> None:
+    """Adds a worker for each of the `wanted` boards, by node, that a running cluster does not have yet."""
+    existing = simulated_boards.of_cluster(cluster)
+    for name, board in wanted.items():
+        if name not in existing:
+            start_node(ClusterFolder(name), simulated_boards.new_record(cluster, board))
+            print(f"Added node {name} (simulated {board}).")
 
 
 def stop_cluster(cluster: ClusterFolder) -> bool:
@@ -112,6 +122,15 @@ def _start_simulated_workers(cluster: ClusterFolder) -> None:
             )
         if not worker.runs:
             start_node(worker, Record(1, join=cluster.server, cluster=cluster.name))
+
+
+def _start_simulated_boards(cluster: ClusterFolder) -> None:
+    for member in cluster.boards():
+        record = member.record
+        if record and (board := simulated_boards.board_of(record)) and not member.runs:
+            record.join = cluster.server
+            start_node(member, record)
+            print(f"Started node {member.name} (simulated {board}).")
 
 
 def _tell_board(board: ClusterFolder, record: Record, verb: str = "Added") -> None:

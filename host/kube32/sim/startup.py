@@ -1,14 +1,14 @@
 """Starts a background control plane, and writes its kubectl context."""
 
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from pathlib import Path
 
 from kube32.client.kubeconfig import load_kubeconfig
 from kube32.client.kubeconfig_file import drop_context, file_to_change, put_context
 from kube32.console.errors import UserError
 from kube32.console.messages import SIM
-from kube32.sim import background, plaintext
+from kube32.sim import background, plaintext, simulated_boards
 from kube32.sim.clusters import ClusterFolder, Record
 from kube32.sim.joining import DEFAULT_TTL, Invitation, JoinToken
 from kube32.sim.options import parse_listen
@@ -23,10 +23,16 @@ STATE_LOST = (
 _TRIES = 5
 
 
-def start_cluster(cluster: ClusterFolder, record: Record, target: Path, boards: Sequence[str] = ()) -> None:
+def start_cluster(
+    cluster: ClusterFolder,
+    record: Record,
+    target: Path,
+    boards: Sequence[str] = (),
+    simulated: Collection[str] = (),
+) -> None:
     """Starts a cluster that does not run. An address that the user did not choose may be taken by now.
 
-    `boards` are those that the caller adds next; they count as nodes.
+    The caller next adds the firmware of `boards` and the `simulated` nodes, so they are counted.
     """
     parse_listen(record.listen)
     known, lost = cluster.record is not None, cluster.lost_its_pods
@@ -43,7 +49,7 @@ def start_cluster(cluster: ClusterFolder, record: Record, target: Path, boards: 
             chosen = filter(None, ("" if record.fixed else record.listen, record.ingress))
             if not tries_left or all(is_free(*parse_listen(address)) for address in chosen):
                 raise
-    _tell(cluster, record, target, boards)
+    _tell(cluster, record, target, boards, simulated)
     if lost:
         print(cluster.name, STATE_LOST)
 
@@ -55,10 +61,16 @@ def _free(wanted: str, what: str, *, tell: bool) -> str:
     return address
 
 
-def connect(cluster: ClusterFolder, record: Record, target: Path, boards: Sequence[str] = ()) -> None:
+def connect(
+    cluster: ClusterFolder,
+    record: Record,
+    target: Path,
+    boards: Sequence[str] = (),
+    simulated: Collection[str] = (),
+) -> None:
     """Writes the context and says how to use the cluster."""
     _put_context(cluster, record, target)
-    _tell(cluster, record, target, boards)
+    _tell(cluster, record, target, boards, simulated)
 
 
 def _put_context(cluster: ClusterFolder, record: Record, target: Path) -> None:
@@ -69,9 +81,12 @@ def _put_context(cluster: ClusterFolder, record: Record, target: Path) -> None:
     put_context(target, (cluster.path / "kubeconfig").read_text(encoding="utf-8"), cluster.context)
 
 
-def _tell(cluster: ClusterFolder, record: Record, target: Path, boards: Sequence[str]) -> None:
+def _tell(
+    cluster: ClusterFolder, record: Record, target: Path, boards: Sequence[str], simulated: Collection[str]
+) -> None:
     existing = Counter(found.board for member in cluster.boards() if (found := member.record) and found.board)
     nodes = record.nodes + (existing | Counter(boards)).total()
+    nodes += len({*simulated_boards.of_cluster(cluster), *simulated})
     count = "1 node" if nodes == 1 else f"{nodes} nodes"
     print(f"Cluster {cluster.name} runs at {cluster.server} with {count}.")
     if record.control_plane:

@@ -1,6 +1,6 @@
 """kube32-sim up: creates a background cluster, or changes its options."""
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from itertools import pairwise
 from pathlib import Path
 
@@ -10,10 +10,10 @@ from kube32.backup.options import Choices, restore_options
 from kube32.client.kubeconfig_file import check_change, file_to_change
 from kube32.console.errors import UserError
 from kube32.console.option_sections import OptionSections
-from kube32.sim import boards, firmware_control_plane, plaintext, qemu, shrinking
+from kube32.sim import boards, firmware_control_plane, plaintext, qemu, shrinking, simulated_boards
 from kube32.sim.clusters import ClusterFolder, Record, changing
 from kube32.sim.exits import ends_cleanly
-from kube32.sim.members import start_boards
+from kube32.sim.members import add_simulated_boards, start_boards
 from kube32.sim.options import INGRESS_PORT, check_name, check_nodes, default_name
 from kube32.sim.startup import connect, start_cluster
 from kube32.sim.wiring import plug_projects
@@ -95,8 +95,12 @@ _PATHS = ("--storage", "--console", "--egress-ca", "--snapshot-dir")
 )
 @click.option(
     "--hardware",
-    metavar="BOARD",
-    help="Board whose pins and devices the first node simulates, such as cardputer, cardputer-adv or devkit.",
+    "simulated",
+    multiple=True,
+    metavar="[NODE=]BOARD",
+    help="Board whose pins and devices a node simulates, such as cardputer, cardputer-adv or devkit; repeatable. "
+    "The first without NODE is that of the first node. Each other one adds a worker to those of --nodes, also "
+    "to a running cluster.",
 )
 @click.option(
     "--sim-i2c",
@@ -147,7 +151,7 @@ def up(
     board: Sequence[str],
     kubeconfig: Path | None,
     control_plane: str = "",
-    hardware: str | None = None,
+    simulated: Sequence[str] = (),
     sim_i2c: str | None = None,
     emulated: bool = False,
     restore: str = "",
@@ -182,6 +186,7 @@ def up(
     previous = cluster.record.options if cluster.record else []
     options = checked_options(words[1:] if named else words, previous)
     target = file_to_change(kubeconfig)
+    hardware, workers = simulated_boards.parse(cluster.name, simulated)
     for kind in sorted(set(board)):
         boards.room(kind)
     if control_plane:
@@ -213,6 +218,8 @@ def up(
                 f"{cluster.path} belongs to the worker {cluster.name}: choose another name for the cluster"
             )
         before = cluster.record
+        if workers and cluster.runs and hardware == simulated_boards.board_of(before):
+            hardware = None  # the earlier command is repeated with more boards
         asked = bool(listen or options or chip_heap) or any(
             value is not None for value in (nodes, ingress, network, plain, hardware, sim_i2c)
         )
@@ -232,8 +239,10 @@ def up(
                     f"cluster {cluster.name} is already running in the foreground (process {cluster.pid()}); "
                     f"stop it first with kube32-sim stop {cluster.name}"
                 )
-            connect(cluster, before, target, board)
+            _check_workers(cluster, before, workers)
+            connect(cluster, before, target, board, workers)
             start_boards(cluster, board, images)
+            add_simulated_boards(cluster, workers)
             return
         check_change(target)
         record = before or Record(1, _API, ingress=_INGRESS)
@@ -244,7 +253,7 @@ def up(
         if control_plane:
             record.control_plane, record.boards_folder = control_plane, boards.folder_of(control_plane)
             record.qemu_image, record.has_chip_limits = control_plane_image, chip_heap
-        firmware_control_plane.check_size(record, len(board))
+        _check_workers(cluster, record, workers, len(board))
         if listen:
             record.listen, record.fixed = listen, True
         if ingress is not None:
@@ -263,12 +272,21 @@ def up(
             restoring.restore(cluster, record, backup, choices)
         elif dropped and (unchanged := cluster.record):
             shrinking.vacate(cluster, unchanged, target, dropped)
-        start_cluster(cluster, record, target, board)
+        start_cluster(cluster, record, target, board, workers)
         if dropped and not backup:
             shrinking.forget(cluster, dropped)
         start_boards(cluster, board, images, bool(plain))
+        add_simulated_boards(cluster, workers)
         if before or backup:
             plug_projects(cluster)
+
+
+def _check_workers(
+    cluster: ClusterFolder, record: Record, workers: Mapping[str, str], board_count: int = 0
+) -> None:
+    simulated_boards.check(cluster, record.nodes, workers)
+    simulated_count = len({*simulated_boards.of_cluster(cluster), *workers})
+    firmware_control_plane.check_size(record, board_count + simulated_count)
 
 
 def checked_options(options: Sequence[str], previous: Sequence[str] = ()) -> list[str]:
