@@ -8,7 +8,7 @@ namespace kube32::api::egress {
 
 // The peer of a rule: a host outside the cluster, or a pod with the labels of its namespace.
 struct Destination {
-    std::string_view address;
+    std::string_view address{};
     int64_t port = 0;
     Value pod{};
     Value namespace_labels{};
