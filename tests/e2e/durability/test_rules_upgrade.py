@@ -73,10 +73,10 @@ def test_a_project_moves_with_its_values_once_its_board_is_updated(tmp_path):
     old, meter = release("cc1eeec1"), {"driver": "pulse-meter", "pins": {"pin": 7}}
     with closing(SimCluster(tmp_path, control_plane_kind="simulator")) as cluster:
         house = House(cluster)
-        cluster.control_plane()
+        listen = ("--listen", f"127.0.0.1:{own_port()}", "--no-ingress")
+        cluster.start("control", *listen, program=old.sim, keeps=True)
         join = ("--worker", "--kubeconfig", str(cluster.kubeconfig.with_name("worker.kubeconfig")))
         cluster.start("old", *join, "--hardware", "devkit", program=old.k32node, keeps=True)
-        house.add_board("new")
         rules = (
             "numbers: {setpoint: {max: 30, initial: 21}}\nrules: [{while: setpoint > 25, then: heater on}]"
         )
@@ -86,6 +86,9 @@ def test_a_project_moves_with_its_values_once_its_board_is_updated(tmp_path):
         house.act("meter", action="reset", total=777)
         house.turns("old", HEATER, True)
 
+        assert cluster.processes["control"].stop() == 0
+        cluster.start("control", *listen, keeps=True)
+        house.add_board("new")
         assert "run kube32-build update old" in house.refusal("deploy", folder, "--node", "new")
         assert cluster.processes["old"].stop() == 0
         cluster.board("old", "--hardware", "devkit", keeps=True)
