@@ -45,6 +45,12 @@ def verdict(tmp_path, files, board="devkit", **flags):
     )
 
 
+def test_a_program_is_counted_on_the_node_that_the_files_name(tmp_path):
+    found = verdict(tmp_path, listed(*on_pins("switch", 1), node="shed") | {"main.py": "print(1)"})
+    assert found.problems == []
+    assert "deployment/app" in "\n".join(found.table)
+
+
 def test_shared_needs_count_once_and_others_add_up():
     users = [("a", [Need(resources.PWM_TIMERS, 1, "50")]), ("b", [Need(resources.PWM_TIMERS, 1, "50")])]
     assert fit({resources.PWM_TIMERS: 1}, users) == []

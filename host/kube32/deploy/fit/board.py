@@ -298,7 +298,7 @@ def _plan_without_cluster(wanted: Wanted, board: str, others: list[Obj] | None) 
             plan.steps.append(Step(obj, place, {}, obj, node_of(obj)))
             continue
         if pod := manifests.pod_of(obj):
-            spec_of(pod)["nodeName"] = (named_by(pod) if named else "") or home
+            spec_of(pod)["nodeName"] = (named_by(obj) if named else "") or home
         plan.changes.append(Change(obj, {}, obj, [], is_main=program is not None and obj is program.main))
     return plan
 
