@@ -36,6 +36,10 @@ def _devices_in(words: Iterable[str]) -> set[str]:
     return {name.partition(".")[0] for word in words for name in word.split(",")}
 
 
+def _words_in(summaries: dict[str, Obj]) -> list[str]:
+    return [word for summary in summaries.values() for word in guards_in(summary)]
+
+
 def _blockable(outputs: list[Output], words: Collection[str]) -> list[Output]:
     """DEVICE.on stands for all outputs of a Device that has no output of that name."""
     with_main = {output.name for output in outputs if "." not in output.name}
@@ -100,7 +104,7 @@ async def returns(
     cluster: Cluster, summaries: dict[str, Obj], after: dict[str, Obj], deleted: Collection[str] = ()
 ) -> list[str]:
     """Names each suspended "on" that returns once the rules are as in `after`, except on the `deleted` Devices."""
-    old, new = ([word for each in found.values() for word in guards_in(each)] for found in (summaries, after))
+    old, new = _words_in(summaries), _words_in(after)
     return [
         f"{output.name} turns on again: it was on before its block, which is removed"
         for output in await _unguarded(cluster, old, new)
@@ -109,13 +113,22 @@ async def returns(
 
 
 async def add_preparations(
-    actions: Actions, cluster: Cluster, summaries: dict[str, Obj], after: dict[str, Obj], deleted: list[Obj]
+    actions: Actions,
+    cluster: Cluster,
+    summaries: dict[str, Obj],
+    after: dict[str, Obj],
+    deleted: list[Obj],
+    unlisted: Collection[str] = (),
 ) -> None:
-    """Call it before the actions that change rules. The `deleted` Devices stop only after those."""
-    names = set(map(name_of, deleted))
+    """Call it before the actions that change rules. The `deleted` Devices stop only after those.
+
+    No "on" returns to them, or to an `unlisted` one ("device/NAME") that loses a guard.
+    """
+    old, new = _words_in(summaries), _words_in(after)
+    unguarded = _devices_in(word for word in old if word not in new)
+    names = set(map(name_of, deleted)) | {name for name in unguarded if f"device/{name}" in unlisted}
     actions.findings.warn(*await returns(cluster, summaries, after, names))
-    guarded = _devices_in(word for summary in summaries.values() for word in guards_in(summary))
-    actions.add(partial(_cancel_returns, cluster, names & guarded))
+    actions.add(partial(_cancel_returns, cluster, names & _devices_in(old)))
 
 
 async def _cancel_returns(cluster: Cluster, devices: set[str]) -> None:

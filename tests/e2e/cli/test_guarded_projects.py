@@ -78,6 +78,16 @@ def test_a_pruned_output_does_not_return_when_its_block_goes(house):
     assert not was_on(house, PUMP)
 
 
+def test_an_unlisted_output_does_not_return_when_its_block_goes(house):
+    deploy(house, "well", {"pump": switch(PUMP, initial=True), "lamp": switch(LAMP)}, DRY)
+    has_reason(house, "pump", "blocked")
+    said = deploy(house, "well", {"lamp": switch(LAMP)}, DRY.replace("block pump", "block lamp"))
+    assert "no longer lists device/pump" in said and "turns on again" not in said
+    house.wait(f"{CORE}/pods/pump-driver/proxy/", lambda report: report["reason"] != "blocked")
+    assert not was_on(house, PUMP)
+    assert house.cluster.cli("devices", "set", "pump", "on") == "device/pump on=true\n"
+
+
 def test_removing_a_block_releases_the_output_and_names_what_returns(house, tmp_path):
     cli, devices = house.cluster.cli, {"pump": switch(PUMP, initial=True)}
     second = tmp_path / "leak.yaml"
