@@ -156,7 +156,7 @@ class _Loop:
                 _say("Watching for changes. Press Ctrl-C to exit.")
 
     def _complain(self, what: str) -> None:
-        CLI.say(f"{what}. Save a source file to try again.")
+        CLI.say(f"{what} (save a source file to try again)")
 
     async def finish(self) -> None:
         """Says what keeps running, and how to delete it."""

@@ -143,7 +143,7 @@ class Loop:
             if isinstance(error, TransportError | TimeoutError) and not self._followed:
                 raise
             cause = str(error) or type(error).__name__
-            CLI.say(f"{cause}. Save a file to try again.")
+            CLI.say(f"{cause} (save a file to try again)")
 
     async def _read(self) -> _Version:
         wanted = await asyncio.to_thread(project_folder.read, self._folder, self._name, self._flags)

@@ -80,7 +80,7 @@ def test_dev_leaves_the_pod_alone_until_a_source_compiles_and_says_where_it_trap
         dev.save("begin(200);", "begin(200)")
         dev.until("error: expected ';'")
         assert dev.until("does not compile").endswith(
-            "hello is still running the previous build. Save a source file to try again."
+            "hello is still running the previous build (save a source file to try again)"
         )
         assert newcomer.types("curl /") == ["Hello! You are visitor 2."]
 
