@@ -231,6 +231,17 @@ def test_the_later_member_wins_on_one_node(kind):
 
 
 @each_kind
+def test_an_interlock_is_not_blamed_on_a_rule_after_a_block(kind):
+    up, down = motor(kind)
+    up.send(ON)
+    down.send(ON)
+    assert not up.is_on
+    up.send(BLOCK)
+    up.send(RELEASE)
+    assert up.reason == "turned off by its interlock with another output"
+
+
+@each_kind
 def test_members_that_both_start_on_do_not_overlap(kind):
     up, down = motor(kind, initial="true")
     for _ in range(3):

@@ -52,6 +52,8 @@ static inline int has_author(uint32_t reason) {
 DECISION void put_author(const OutputState *output, uint32_t reason) {
     if (output->name_reason == reason)
         put(output->name);
+    else if (reason == REASON_INTERLOCK)
+        PUT_LITERAL("another output");
     else
         PUT_LITERAL("a rule");
 }
