@@ -289,7 +289,9 @@ class Oracle:
             self._win(output, is_certain=belief == YES and self._is_available(output))
 
     def _end_hold(self, rule):
+        """After a manual "on", the output is off when a hold ends, also a suspended one."""
         reasons = self.reasons[rule.outputs[0]]
+        reasons.plain = min(reasons.plain, MAYBE)
         if reasons.holds.pop(rule):
             reasons.why_off = 5, f"the hold {rule.name} has ended"
 
@@ -334,6 +336,9 @@ class Oracle:
         """The time for the second output has come."""
         event = [lambda oracle: oracle._turn_on(rule.outputs[1], rule.command, rule.name)]
         belief, self.second_zone = self.second_zone, NO
+        if belief and rule.kind == "zones-with-off":  # its "off" is then the last plain command
+            first = self.reasons[rule.outputs[0]]
+            first.plain = min(first.plain, MAYBE)
         self.play(*{NO: [[]], MAYBE: [event, []], YES: [event]}[belief])
 
     def excuse(self, *outputs):
@@ -343,8 +348,12 @@ class Oracle:
     # --- pauses, restarts and deletions ---
 
     def deploy(self, flags):
+        """The drivers start first, so an `initial` that no rule can block may act before the rules do."""
         for output in self.reasons:
             self._start_with(output, YES if output.initial else NO)
+        self.without_verdict = set(self.reasons)
+        self._contest_interlocks(self.reasons)
+        self._conclude()
         self.apply_rules(flags)
 
     def apply_rules(self, flags):
@@ -353,6 +362,12 @@ class Oracle:
     def _start_with(self, output, plain):
         """At a start of its driver or its rules, an idle hold turns an output off."""
         self.reasons[output].plain = min(plain, MAYBE) if self.project.rules_of(output, "hold") else plain
+
+    def _contest_interlocks(self, outputs):
+        """An "on" from a driver's start counts as a command, also if a block suspends it at once."""
+        for output in outputs:
+            if self.reasons[output].plain:
+                self._win(output, is_certain=False)
 
     def pause(self):
         self.is_paused = True
@@ -392,6 +407,7 @@ class Oracle:
             reasons.timed, reasons.manual = set(), min(reasons.manual, MAYBE)
             reasons.wanted = dict.fromkeys(reasons.wanted, MAYBE)
             reasons.why_off = 5, "its driver has restarted"
+        self._contest_interlocks(outputs)
         if self.is_paused:
             self.without_verdict |= set(outputs)
             self.restarted_in_pause |= set(outputs)

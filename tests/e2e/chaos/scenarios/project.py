@@ -152,7 +152,8 @@ class Project:
     def has_only_held_off(self, output):
         """Whether a rule holds it off, and none turns it on."""
         others = [rule for rule in self.rules if output in rule.outputs and not rule.is_block]
-        return bool(self.rules_of(output, "held-off")) and all(rule.command == OFF for rule in others)
+        is_never_on = all(rule.command.verb == "off" for rule in others)
+        return bool(self.rules_of(output, "held-off")) and is_never_on
 
     @property
     def may_be_refused(self):
