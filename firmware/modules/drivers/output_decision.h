@@ -178,8 +178,10 @@ DECISION void decide_output(OutputState *output, uint64_t now_ms) {
     if (wish->cause == REASON_HELD && is_time_past(output->hold_until_ms, now_ms))
         wish->cause = REASON_RULE;
     output->is_cleared |= !output->is_interlocked;
-    if (wish->is_wanted && !is_standing(output) && is_time_past(output->wait_until_ms, now_ms))
+    if (wish->is_wanted && !is_standing(output) && is_time_past(output->wait_until_ms, now_ms)) {
         end_wish(output, REASON_NO_ARBITER);
+        wish->manual_at_ms = 0;
+    }
     const uint32_t obstacle = judge_verdicts(output, now_ms);
     if (obstacle && wish->is_wanted && !(is_lasting(output) && wish->returns && !output->is_momentary))
         end_wish(output, REASON_RULE);

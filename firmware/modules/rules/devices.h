@@ -149,8 +149,9 @@ NOINLINE static int follow_serial(uint32_t device, int has_restarted) {
     const int has_stop = seen->has_serial && stop_serial >= 0 && added_by_stop > 0 && added_by_stop <= added;
     seen->has_serial = serial >= 0;
     seen->serial = serial;
-    seen->is_granted &= !added && !has_restarted;
-    seen->needs_grant = !seen->is_granted && has_reason(FLASH("waiting"));
+    const int is_waiting = has_reason(FLASH("waiting"));
+    seen->is_granted &= is_waiting && !added && !has_restarted;
+    seen->needs_grant = is_waiting && !seen->is_granted;
     // The winner must be read before a hold can take the interlock back.
     for (uint32_t other = 0; added && other < program.header.devices; other++)
         if (are_interlocked(device, other) && has_reason(FLASH("interlock"))) {

@@ -242,6 +242,23 @@ def test_it_is_dropped_if_that_member_cannot_confirm():
     assert (site.levels("fan", 9), report(site, "fan")["reason"]) == ([0], "no_arbiter")
 
 
+def test_a_dropped_on_starts_no_override():
+    site = Site(MOTOR + rules("while: door.open, then: fan on, override: 1h"))
+    site.command("relay", on=False)
+    site.drivers["fan"].send({"action": "set", "on": True})
+    site.freeze(5)
+    assert report(site, "fan")["reason"] == "no_arbiter"
+    site.set("door", open=True)
+    assert site.levels("fan", 9) == [100]
+
+
+def test_an_initial_member_gets_a_grant_after_each_of_two_quick_restarts():
+    site = Site(MOTOR + rules(DRY))
+    for _ in range(2):
+        site.start_driver("fan", initial="on")
+        assert site.levels("fan", 0.9) == [100]
+
+
 def test_only_one_of_two_initial_members_turns_on():
     site = Site(MOTOR + rules(DRY), start=False)
     for name in ("relay", "fan"):

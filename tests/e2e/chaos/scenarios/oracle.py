@@ -87,7 +87,9 @@ class Oracle:
     def held_against_people(self, output):
         """Whether a hold without an override keeps it on."""
         strongest = max((b for rule, b in self._holds(output).items() if not rule.has_override), default=NO)
-        is_certain = not self.is_paused and not any(map(self.may_be_on, self._partners(output)))
+        zones = [rule.outputs[0] for rule in self.rules if rule.kind.startswith("zones") and self.second_zone]
+        has_rival = any(self.may_be_on(each) or each in zones for each in self._partners(output))
+        is_certain = not self.is_paused and not has_rival
         return strongest if is_certain and self._is_available(output) else min(strongest, MAYBE)
 
     def may_refuse_on(self, output):
@@ -219,11 +221,14 @@ class Oracle:
         self._win(output, is_certain=is_certain)
 
     def refuse_on(self, output):
-        """If it has waited for an interlock in vain, other members may have turned off meanwhile."""
+        """If it has waited for an interlock in vain, it has replaced the earlier commands, also of other members."""
+        reasons = self.reasons[output]
         if self.blocked(output) != YES:
             self._win(output, is_certain=False)
+        if self.blocked(output) != YES and self.project.needs_arbiter(output):
+            reasons.plain, reasons.manual = min(reasons.plain, MAYBE), min(reasons.manual, MAYBE)
         if not self.may_be_on(output):
-            self.reasons[output].why_off = 5, 'its last "on" was refused'
+            reasons.why_off = 5, 'its last "on" was refused'
 
     def _note_commander(self, output, by, *, is_lasting):
         reasons = self.reasons[output]
