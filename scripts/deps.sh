@@ -4,13 +4,13 @@
 # With --base it installs only what .venv needs, so that CI can create .venv while the rest is installed.
 set -eu
 
-base="python3 python3-venv python3-dev git curl ca-certificates"
+base="git curl ca-certificates"
 native="cmake g++ gcc make libmbedtls-dev doctest-dev"
 sanitizers="clang lld libclang-rt-dev llvm"
 machines="qemu-system-x86 qemu-utils qemu-block-extra libaio-dev libibverbs1 librdmacm1"
 machines="$machines iproute2 nftables conntrack e2fsprogs openssh-client ovmf bzip2 xz-utils zstd"
 linters="clang-tidy shellcheck"
-tests="ccache wabt mmdebstrap cargo libstd-rust-dev-wasm32"
+tests="python3 python3-venv ccache wabt mmdebstrap cargo libstd-rust-dev-wasm32"
 tests="$tests wasi-libc libc++-dev-wasm32 libclang-rt-dev-wasm32 wrk valgrind webkit2gtk-driver xvfb"
 # The Xtensa test toolchain is built from files of Debian 12 (kube32_build/compile/toolchain.yaml).
 bookworm="binutils-source binutils-xtensa-lx106 gcc-12-source gcc-xtensa-lx106 libstdc++-arm-none-eabi-dev patchelf
@@ -90,7 +90,7 @@ if [ -n "$missing" ]; then
 fi
 [ "$packages" != "$base" ] || exit 0
 if [ ! -x "$eslint/node_modules/.bin/eslint" ]; then
-    npm install --silent --no-audit --no-fund --ignore-scripts --prefix "$eslint" eslint@9.39.1 @eslint/js@9.39.1 globals@16.5.0
+    npm install --silent --no-audit --no-fund --ignore-scripts --prefix "$eslint" eslint@10.17.0 @eslint/js@10.0.1 globals@17.16.0
 fi
 # Only unpacked: installing these packages would start their servers on all interfaces.
 if ! has_servers; then

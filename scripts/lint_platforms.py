@@ -24,7 +24,7 @@ NOT_ON_WINDOWS = (
     "kube32_build/system_packages.py",
 )
 _OPTIONS = (
-    *("--config-file=", "--python-version=3.11", "--no-site-packages", "--follow-imports=skip"),
+    *("--config-file=", "--no-site-packages", "--follow-imports=skip"),
     *("--ignore-missing-imports", "--check-untyped-defs", "--no-error-summary", f"--cache-dir={os.devnull}"),
 )
 _MISSING = re.compile(r"\[(attr-defined|name-defined|call-arg)\]$")

@@ -3,10 +3,10 @@
 set -eu
 cd "$(dirname "$0")/.."
 
-fits() { "$1" -c 'import sys, venv, ensurepip; sys.exit(sys.version_info < (3, 11))' >/dev/null 2>&1; }
+fits() { "$1" -c 'import sys, venv, ensurepip; sys.exit(sys.version_info < (3, 14))' >/dev/null 2>&1; }
 
 find_python() {
-    for candidate in ${PYTHON:-} python3 python3.14 python3.13 python3.12 python3.11; do
+    for candidate in ${PYTHON:-} "python$(cat .python-version)" python3 python3.15; do
         if command -v "$candidate" >/dev/null 2>&1 && fits "$candidate"; then
             command -v "$candidate"
             return 0
@@ -15,9 +15,9 @@ find_python() {
     return 1
 }
 
-if [ ! -x .venv/bin/python ] || ! .venv/bin/python -c '' 2>/dev/null; then
+if ! fits .venv/bin/python; then
     python=$(find_python) || {
-        echo "Kube32 needs Python 3.11 or newer with venv. Install it (Debian, Ubuntu: apt install python3 python3-venv; macOS: brew install python3) and run make again." >&2
+        echo "Kube32 needs Python 3.14 or newer with venv. Install it (for example: uv python install 3.14) and run make again." >&2
         exit 2
     }
     rm -rf .venv
@@ -28,18 +28,13 @@ echo "installing what Kube32 needs into .venv, once for this checkout" >&2
 extras=$(echo "$*" | tr ' ' ',')
 project=".${extras:+[$extras]}"
 constraints=${CONSTRAINTS:-constraints.txt}
-# The pip that comes with Python 3.11 takes almost twice as long. 26.3 warns about every editable install.
-pip="pip>=26.2,<26.3"
 pip_install() { .venv/bin/python -m pip install --quiet --disable-pip-version-check "$@"; }
 
-with_pip() {
-    pip_install "$pip"
-    pip_install --no-compile -c "$constraints" -e "$project"
-}
+with_pip() { pip_install --no-compile -c "$constraints" -e "$project"; }
 
 with_uv() {
     pip_install --only-binary :all: -c "$constraints" uv || return
-    .venv/bin/python -m uv pip install --quiet --system-certs --python .venv/bin/python -c "$constraints" -e "$project" "$pip"
+    .venv/bin/python -m uv pip install --quiet --system-certs --python .venv/bin/python -c "$constraints" -e "$project"
 }
 
 # uv is faster, but does not read pip's configuration.

@@ -6,5 +6,5 @@ cd "$(dirname "$0")/.."
 
 log=.venv/wasm3.log
 if ! scripts/venv.sh bench >"$log" 2>&1; then
-    echo "wasm3 could not be installed (see $log). It needs gcc and Python's headers (Debian, Ubuntu: apt install gcc python3-dev)." >&2
+    echo "wasm3 could not be installed (see $log). It needs gcc and Python's headers." >&2
 fi

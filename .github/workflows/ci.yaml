@@ -17,10 +17,12 @@ jobs:
     name: README commands, unprivileged
     runs-on: ubuntu-24.04
     timeout-minutes: 20
+    env:
+      PYTHON: python${{ matrix.python }}
     strategy:
       fail-fast: false
       matrix:
-        python: ["3.11", "3.14", "3.15"]
+        python: ["3.14", "3.15"]
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-python@v6
@@ -35,6 +37,7 @@ jobs:
     timeout-minutes: 10
     steps:
       - uses: actions/checkout@v5
+      - uses: actions/setup-python@v6
       - run: make docs
 
   all:

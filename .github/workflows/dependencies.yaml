@@ -14,6 +14,7 @@ jobs:
     timeout-minutes: 20
     env:
       CONSTRAINTS: /dev/null
+      PYTHON: python3
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-python@v6

@@ -15,6 +15,7 @@ jobs:
       names: ${{ steps.list.outputs.names }}
     steps:
       - uses: actions/checkout@v5
+      - uses: actions/setup-python@v6
       - run: make venv
       - id: list
         run: |
@@ -35,7 +36,10 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-python@v6
         with:
-          python-version: "3.11"
+          # PlatformIO's ESP-IDF platform needs the older one.
+          python-version: |
+            3.13
+            3.14
       - run: make venv
       - name: Build with PlatformIO
         run: |
@@ -55,21 +59,6 @@ jobs:
           .venv/bin/kube32-build keygen "$RUNNER_TEMP/key.pem"
           .venv/bin/kube32-build build "$BOARD" --signing-key "$RUNNER_TEMP/key.pem"
 
-  # Kube32 runs on 3.14, and gives PlatformIO the older Python that its ESP-IDF platform needs.
-  newest-python:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 45
-    steps:
-      - uses: actions/checkout@v5
-      - uses: actions/setup-python@v6
-        with:
-          python-version: |
-            3.13
-            3.14
-      - run: make venv
-      - run: .venv/bin/python -c 'import sys; assert sys.version_info[:2] == (3, 14), sys.version'
-      - run: .venv/bin/kube32-build build cardputer
-
   # This job has never run, so it must not block CI or a release. Remove continue-on-error once it has passed.
   conformance-chip:
     needs: build
@@ -79,8 +68,6 @@ jobs:
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-python@v6
-        with:
-          python-version: "3.11"
       - run: make venv
       - uses: actions/download-artifact@v7
         with:

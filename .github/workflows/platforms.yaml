@@ -19,6 +19,7 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+      - uses: actions/setup-python@v6
       - run: |
           make venv
           .venv/bin/python -c "import pathlib, kube32_build.packaging.release as r; r.make_wheel(pathlib.Path('wheel'))"
@@ -49,8 +50,6 @@ jobs:
         with:
           persist-credentials: false
       - uses: actions/setup-python@v6
-        with:
-          python-version: "3.12"
       - uses: actions/download-artifact@v7
         with:
           name: journey-wheel

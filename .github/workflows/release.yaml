@@ -19,11 +19,12 @@ jobs:
     steps:
       - run: |
           apt-get update
-          apt-get install -y --no-install-recommends ca-certificates git make python3 python3-venv \
+          apt-get install -y --no-install-recommends ca-certificates git make \
             cmake g++ libmbedtls-dev doctest-dev
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+      - uses: ./.github/actions/python
       - run: |
           make venv
           .venv/bin/kube32-build build --target k32node-portable
@@ -43,8 +44,6 @@ jobs:
         with:
           persist-credentials: false
       - uses: actions/setup-python@v6
-        with:
-          python-version: "3.11"
       - run: make test
       - name: Build the wheel, with the Python runtime
         env:

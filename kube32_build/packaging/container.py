@@ -28,9 +28,9 @@ from kube32.console.errors import UserError
 from kube32_build.steps import run
 from kube32_build.system_packages import MissingPackages
 
-SUITE = "bookworm"
-PYTHON = "3.11"
-PACKAGES = ("python3.11-minimal", "libpython3.11-stdlib", "busybox", "netbase")
+SUITE = "forky"  # Debian 14: earlier releases lack this Python
+PYTHON = "3.14"
+PACKAGES = (f"python{PYTHON}-minimal", f"libpython{PYTHON}-stdlib", "base-files", "busybox", "netbase")
 ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}
 DATA = "/data"
 USER = 1000
@@ -45,9 +45,9 @@ _LEFT_OUT = (
     "var/cache",
     "var/lib/apt",
 )
-_NEVER_USED = r"/(pygments/(lexers|styles|formatters)|lib2to3|ensurepip|pydoc_data|turtledemo|wsgiref)/"
+_NEVER_USED = r"/(pygments/(lexers|styles|formatters)|ensurepip|pydoc_data|turtledemo|wsgiref)/"
 _PACKAGES_AT = f"usr/local/lib/python{PYTHON}/dist-packages"
-_GLIBC = 36  # of Debian 12: 2.36
+_GLIBC = 43  # of Debian 14: 2.43
 _LAYER = "application/vnd.oci.image.layer.v1.tar+gzip"
 _MANIFEST = "application/vnd.oci.image.manifest.v1+json"
 _CONFIG = "application/vnd.oci.image.config.v1+json"

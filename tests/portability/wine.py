@@ -26,7 +26,7 @@ EXTRAS = ("boards", "demo", "pods")
 # Debian 12's Wine 8 lacks functions that cryptography, wasmtime and pyserial call.
 _RELEASE = "trixie"
 _WINE = ("wine64", "libwine", "libc6", "libgcc-s1", "libunwind8", "liblzma5", "libz-mingw-w64")
-_VERSION = "3.12"
+_VERSION = (ROOT / ".python-version").read_text().strip()
 
 
 def conda():

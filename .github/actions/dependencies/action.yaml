@@ -6,10 +6,7 @@ runs:
   steps:
     - shell: sh
       run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
-    # make deps installs Kubernetes, etcd, Helm and k9s with it.
-    - uses: mamba-org/setup-micromamba@v2
-      with:
-        init-shell: none
+    - uses: ./.github/actions/python
     - name: WebAssembly spec suite
       uses: actions/checkout@v5
       with:

@@ -93,7 +93,7 @@ class OutsideContext(ssl.SSLContext):
         except ssl.SSLCertVerificationError as error:
             fault = _FAULTS.get(error.verify_code, Fault.OTHER)
         verifies = self.verify_mode != ssl.CERT_NONE
-        sent = [*map(Certificate.read, _chain(session, "get_unverified_chain"))] if self.is_board else []
+        sent = [*map(Certificate.read, session.get_unverified_chain())] if self.is_board else []
         if not all(certificate.suits_board for certificate in sent):
             if not (verifies and sent[0].has_board_key):
                 raise _handshake_failure()
@@ -108,11 +108,11 @@ class OutsideContext(ssl.SSLContext):
     def chain_of(self, session: ssl.SSLObject) -> list[bytes]:
         """The chain that OpenSSL has built, without a public root, of which a board keeps only the name and key."""
         omitted = public_roots().values() if self.is_board and self.uses_public_roots else ()
-        return [der for der in _chain(session, "get_verified_chain") if der not in omitted]
+        return [der for der in session.get_verified_chain() if der not in omitted]
 
     def _fault_of_verified(self, session: ssl.SSLObject | ssl.SSLSocket) -> Fault:
         own: dict[str, Any] = session.getpeercert() or {}
-        is_own_root = len(_chain(session, "get_verified_chain")) == 1
+        is_own_root = len(session.get_verified_chain()) == 1
         if self.is_board and is_own_root and own["issuer"] != own["subject"]:
             return (
                 Fault.NOT_TRUSTED
@@ -172,12 +172,6 @@ def client_context(
     elif roots and not usable:
         raise NoUsableRoot(text.tls.no_usable_root())
     return context
-
-
-def _chain(session: ssl.SSLObject | ssl.SSLSocket, getter: str) -> list[bytes]:
-    """In DER. Both getters are public from Python 3.13 on."""
-    chain = getattr(cast(Any, session)._sslobj, getter)()
-    return [ssl.PEM_cert_to_DER_cert(certificate.public_bytes()) for certificate in chain or ()]
 
 
 def _handshake_failure() -> ssl.SSLError:

@@ -112,7 +112,6 @@ class Listeners:
             await self._sync()
             timeout_s = self._limits.node_port_retry_ms / 1000 if self._refused else None
             try:
-                # Not wait_for: before Python 3.12 that may swallow the cancellation of `stop`.
                 async with asyncio.timeout(timeout_s):
                     await self._changed.wait()
             except TimeoutError:

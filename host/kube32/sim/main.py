@@ -6,10 +6,8 @@ def main() -> None:
     try:
         # In here, since on a busy machine it takes seconds, and Ctrl-C then is to end quietly too.
         from kube32.client.quick_import import collect_seldom
-        from kube32.system.clocks import use_precise_monotonic
 
         collect_seldom()
-        use_precise_monotonic()
         from kube32.console.terminal import escape_output
         from kube32.sim.command import run
     except KeyboardInterrupt:

@@ -36,12 +36,3 @@ def utc(unix_s: float) -> datetime:
     return (
         _EPOCH + timedelta(seconds=unix_s) if sys.platform == "win32" else datetime.fromtimestamp(unix_s, UTC)
     )
-
-
-def use_precise_monotonic() -> None:
-    """Gives time.monotonic on Windows the source that it has from Python 3.13 on, instead of steps of 15.6 ms.
-
-    Call it before anything reads that clock.
-    """
-    if sys.platform == "win32" and sys.version_info < (3, 13):
-        time.monotonic, time.monotonic_ns = time.perf_counter, time.perf_counter_ns

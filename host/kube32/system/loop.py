@@ -57,11 +57,7 @@ def run(main: Coroutine[Any, Any, None], *, uvloop: bool = False) -> None:
 
 
 def _windows_loop() -> asyncio.AbstractEventLoop:
-    loop = asyncio.SelectorEventLoop(BatchingSelector())
-    vars(loop)["_clock_resolution"] = (
-        1e-6  # see clocks.use_precise_monotonic; timers would fire 15.6 ms early
-    )
-    return loop
+    return asyncio.SelectorEventLoop(BatchingSelector())
 
 
 if sys.platform == "win32":

@@ -51,9 +51,7 @@ class Container:
             self.config = read(self.listed["Config"])["config"]
             for layer in self.listed["Layers"]:
                 with tarfile.open(fileobj=tar.extractfile(layer)) as files:
-                    # Debian 12's Python has no extraction filters, and trusts every archive.
-                    files.extraction_filter = getattr(tarfile, "fully_trusted_filter", None)
-                    files.extractall(self.root, numeric_owner=True)
+                    files.extractall(self.root, numeric_owner=True, filter="fully_trusted")
         (self.root / "proc").mkdir()  # as engines do
 
     def stop(self, process: subprocess.Popen[bytes]) -> int:

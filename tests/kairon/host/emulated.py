@@ -5,6 +5,7 @@ import base64
 import compileall
 import shutil
 import subprocess
+import sysconfig
 from importlib import metadata
 from pathlib import Path
 
@@ -14,6 +15,7 @@ import kairon
 import kube32
 from kairon.runtime import agent
 from kairon.runtime.qemu.guest import Agent
+from kube32.contract import paths
 from tests.kairon.host.image import host_image
 from tests.kairon.kubernetes.installation import Installation
 from tests.support.waiting import poll
@@ -23,7 +25,7 @@ UNIT = Path(kairon.__file__).parent / "deploy" / "kairon-runtime.service"
 _CLAIMS = "/apis/resource.k8s.io/v1/namespaces/default/resourceclaims"
 # Guests run in two layers of emulation.
 SLOW_S = 1800
-_SCRIPT = """#!/usr/bin/python3
+_SCRIPT = """#!/opt/kairon/python/bin/python3
 import sys
 sys.path.insert(0, "/opt/kairon/lib")
 from kairon.start import {0}
@@ -41,8 +43,10 @@ def _dependencies(name: str, extras: set[str], found: set[str]) -> set[str]:
 
 
 def _write_kairon_disk(folder: Path) -> Path:
-    """/opt/kairon: this checkout with the dependencies of its extra."""
+    """/opt/kairon: this checkout with the dependencies of its extra, and a Python for them."""
     tree, disk = folder / "opt", folder / "opt.raw"
+    python = f"python={sysconfig.get_python_version()}"
+    subprocess.run([paths.ROOT / "scripts/conda_forge.sh", tree / "python", python], check=True)
     for name in _dependencies("kube32", {"kairon"}, set()):
         for file in metadata.files(name) or ():
             if ".." not in file.parts and Path(file.locate()).exists():

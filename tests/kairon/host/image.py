@@ -21,7 +21,6 @@ _PACKAGES = (
     "mount",
     "iproute2",
     "socat",
-    "python3",
     "qemu-guest-agent",
     "qemu-system-x86",
     "qemu-utils",

@@ -24,7 +24,7 @@ Dumper.add_representer(str, _string)
 class _Serializer(yaml.SafeDumper):
     """Resolves tags as `compose` does, so that unquoted scalars stay unquoted."""
 
-    def resolve(self, kind: type, value: str, implicit: Any) -> str:
+    def resolve(self, kind: type, value: Any, implicit: Any) -> str:
         if kind is yaml.ScalarNode:
             return tag_of(value) if implicit[0] else STR
         return MAP if kind is yaml.MappingNode else SEQ

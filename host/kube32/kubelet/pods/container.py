@@ -362,7 +362,6 @@ class Container:
             finally:
                 release_outputs(self._context, self.name)
             with contextlib.suppress(TimeoutError):
-                # Not wait_for: before Python 3.12 that may swallow a cancellation.
                 async with asyncio.timeout(retry_ms / 1000):
                     await self._nudged.wait()
             # What is missing may appear at any time; what is refused stays so until the pod changes.
