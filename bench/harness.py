@@ -151,7 +151,7 @@ def resident_bytes(pid: int | None = None) -> int:
     """Resident memory of a process (this one without `pid`), 0 where /proc does not tell."""
     try:
         pages = int(Path(f"/proc/{pid or os.getpid()}/statm").read_text().split()[1])
-    except (OSError, IndexError, ValueError):
+    except OSError, IndexError, ValueError:
         return 0
     return pages * os.sysconf("SC_PAGE_SIZE")
 

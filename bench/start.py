@@ -86,7 +86,7 @@ def _until_answered(url: str) -> None:
         try:
             with urllib.request.urlopen(url):
                 return
-        except (urllib.error.URLError, ConnectionError):
+        except urllib.error.URLError, ConnectionError:
             time.sleep(0.01)
     raise BenchFailed(f"{url} does not answer")
 

@@ -54,7 +54,7 @@ def ask(address: str, port: int = PORT, timeout_s: float = 5) -> list[int]:
     try:
         connection.request("GET", "/")
         return [int(word) for word in connection.getresponse().read().split()]
-    except (OSError, http.client.HTTPException, ValueError):
+    except OSError, http.client.HTTPException, ValueError:
         return []
     finally:
         connection.close()

@@ -37,7 +37,7 @@ def edited_files(root):
         changes = ("diff", "--name-only", "--no-renames")
         uncommitted = git(*changes, "HEAD") + git("ls-files", "--others", "--exclude-standard")
         return uncommitted or git(*changes, "HEAD~")
-    except (OSError, subprocess.CalledProcessError):
+    except OSError, subprocess.CalledProcessError:
         return None
 
 

@@ -208,7 +208,7 @@ def _has_platform(environment: Mapping[str, str]) -> bool:
     for file in core.glob(f"platforms/{PLATFORM[0]}*/platform.json"):
         try:
             version = json.loads(file.read_text(encoding="utf-8")).get("version")
-        except (OSError, ValueError, AttributeError):
+        except OSError, ValueError, AttributeError:
             continue
         if version == PLATFORM[1] and any(core.glob("packages/framework-espidf*/package.json")):
             return True
@@ -228,13 +228,13 @@ def _unreachable(address: str) -> str | None:
         try:
             with https.session(anonymous=True) as session:
                 session.head(address, timeout=ANSWER_S)
-        except (requests.exceptions.SSLError, requests.Timeout):
+        except requests.exceptions.SSLError, requests.Timeout:
             return None
         except requests.ConnectionError as error:
             # urllib3 gives a reason only if the connection was never made.
             has_connected = not hasattr(error.args[0], "reason")
             return None if has_connected else https.root_cause(error)
-        except (OSError, ValueError):
+        except OSError, ValueError:
             return None
         return None
 

@@ -137,7 +137,7 @@ def _python_of(program: str) -> Version | None:
         return _version(
             json.loads(_output(program, "system", "info", "--json-output"))["python_version"]["value"]
         )
-    except (ValueError, KeyError, TypeError):
+    except ValueError, KeyError, TypeError:
         return None
 
 
@@ -164,7 +164,7 @@ def _output(*command: str) -> str:
         done = subprocess.run(
             command, stdin=subprocess.DEVNULL, capture_output=True, check=True, timeout=_PROBE_S
         )
-    except (OSError, subprocess.SubprocessError):
+    except OSError, subprocess.SubprocessError:
         return ""
     return done.stdout.decode(errors="replace")
 

@@ -88,14 +88,14 @@ class Console:
             self._device.write(f"{line}\n".encode())
         except serial.SerialTimeoutException:
             _discard_output(self._device)
-        except (serial.SerialException, OSError):
+        except serial.SerialException, OSError:
             raise self._gone() from None
 
     def read(self) -> list[str]:
         """Returns the lines that have come, after a short wait if there are none."""
         try:
             data = self._device.read(max(1, self._device.in_waiting))
-        except (serial.SerialException, OSError):
+        except serial.SerialException, OSError:
             raise self._gone() from None
         self._binary_bytes += len(_UNREADABLE.findall(data))
         *lines, self._pending = (self._pending + data).replace(b"\r", b"\n").split(b"\n")

@@ -122,5 +122,5 @@ def _decode(facts: dict[str, str]) -> Access | None:
     try:
         ca = b64decode("".join(value for name, value in facts.items() if name.startswith("ca")))
         return Access(facts["node"], facts["server"], ssl.DER_cert_to_PEM_cert(ca), facts["token"])
-    except (KeyError, ValueError):
+    except KeyError, ValueError:
         return None

@@ -165,7 +165,7 @@ def talk(port: Port, show: Show, explain: Callable[[str], list[str]]) -> None:
             while not faults:
                 if text := session.prompt("> ").strip():
                     follower.send(text)
-        except (EOFError, KeyboardInterrupt):
+        except EOFError, KeyboardInterrupt:
             pass
         follower.stop()
         thread.join()

@@ -82,7 +82,7 @@ def appearance(path: str) -> tuple[int, int] | None:
         return None
     try:
         status = Path(path).stat()
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return None
     return status.st_ino, status.st_ctime_ns
 

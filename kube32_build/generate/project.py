@@ -294,7 +294,7 @@ def _record(folder: Path) -> dict[str, str]:
     except FileNotFoundError:
         if not folder.exists() or not any(folder.iterdir()):
             return {}
-    except (ValueError, KeyError, TypeError, OSError):
+    except ValueError, KeyError, TypeError, OSError:
         pass
     raise UserError(
         f"{folder} is not empty, and is not a kube32-build project: move its files elsewhere, "

@@ -81,7 +81,7 @@ def _listed_digest(archive: Location, actual: str) -> str:
 def _extract(archive: Location, content: bytes, folder: Path) -> None:
     try:
         opened = zipfile.ZipFile(io.BytesIO(content))
-    except (zipfile.BadZipFile, NotImplementedError, ValueError):
+    except zipfile.BadZipFile, NotImplementedError, ValueError:
         raise UserError(f"{archive} is not a complete zip archive") from None
     entries = opened.infolist()
     if len(entries) > _ENTRIES or sum(entry.file_size for entry in entries) > _UNPACKED_BYTES:

@@ -87,7 +87,7 @@ def _from_json(file: Path, from_archive: bool) -> Iterator[Part]:
         entries = [(str(one["path"]), _number(one["offset"]), str(one.get("sha256", ""))) for one in listed]
     except json.JSONDecodeError as error:
         raise UserError(f"{file}:{error.lineno}: invalid JSON: {error.msg}") from None
-    except (ValueError, KeyError, TypeError, AttributeError, OverflowError, RecursionError):
+    except ValueError, KeyError, TypeError, AttributeError, OverflowError, RecursionError:
         raise UserError(f"{file}: expected a list of parts with path and offset") from None
     for path, offset, digest in entries:
         if from_archive and (PureWindowsPath(path).anchor or ".." in PureWindowsPath(path).parts):

@@ -68,7 +68,7 @@ def load_key(path: Path) -> SigningKey:
         raise UserError(
             f"{path} has a passphrase, which espsecure does not support; use an unencrypted key"
         ) from None
-    except (TextError, ValueError, UnsupportedAlgorithm):
+    except TextError, ValueError, UnsupportedAlgorithm:
         raise UserError(f"{path} is not a private key in PEM format, saved as UTF-8") from None
     if not isinstance(key, rsa.RSAPrivateKey) or key.key_size != _KEY_BITS:
         raise UserError(f"{path} is not an RSA-{_KEY_BITS} key; kube32-build keygen creates one")

@@ -68,7 +68,7 @@ def of_image(folder: Path) -> Symbols:
         raise UserError(f"it has no {FILE}; give the ELF file of its build with --elf") from None
     except (OSError, TextError) as error:
         raise UserError(f"{FILE} cannot be read: {cause_of(error)}") from None
-    except (ValueError, TypeError, KeyError, OverflowError, RecursionError):
+    except ValueError, TypeError, KeyError, OverflowError, RecursionError:
         raise UserError(f"{FILE} is damaged; download or package the image again") from None
 
 

@@ -95,7 +95,7 @@ def _request(
         connection.sendall(f"{running['token']} {verb}\n".encode())
         with connection.makefile("rb", buffering=0) as response:  # what follows the line is the console's
             return connection, json.loads(response.readline())
-    except (OSError, ValueError):
+    except OSError, ValueError:
         connection.close()
         raise UserError(
             f"the link of {record.port.path} is not responding; end its process {running['pid']}", Exit.PORT

@@ -137,7 +137,7 @@ def read(folder: Path) -> Record | None:
             address(text)
         if found.folder.name != folder.name or key not in ("", folder.name):
             raise ValueError
-    except (OSError, UserError, ValueError, KeyError, TypeError, AttributeError, RecursionError):
+    except OSError, UserError, ValueError, KeyError, TypeError, AttributeError, RecursionError:
         raise UserError(
             f"{file} is damaged; delete it, and run kube32-build link start --port PORT"
         ) from None

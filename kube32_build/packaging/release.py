@@ -89,7 +89,7 @@ def epoch() -> int:
             wanted = subprocess.run(
                 asked, capture_output=True, text=True, errors="replace", check=True
             ).stdout.strip()
-        except (OSError, subprocess.CalledProcessError):
+        except OSError, subprocess.CalledProcessError:
             return _SOME_DAY
     if not wanted.isascii() or not wanted.isdigit():
         raise UserError(f'SOURCE_DATE_EPOCH "{wanted}" is not a number of seconds')

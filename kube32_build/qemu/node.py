@@ -116,7 +116,7 @@ def _attend(emulator: Emulator, console: Console) -> None:
     answer = console.ask("NET", provisioning.ANSWER_S)
     try:
         ports = json.loads(answer.facts["nodePorts"])["nodePorts"]["open"] if answer else None
-    except (KeyError, ValueError):  # no kubelet runs yet, or a log line cut the response
+    except KeyError, ValueError:  # no kubelet runs yet, or a log line cut the response
         return
     if ports is not None:
         emulator.forward(set(map(int, ports)))

@@ -83,7 +83,7 @@ def _writes(pid: int, claims: str) -> bool:
     """Whether a QEMU has the lock of a claim's disk, to write there."""
     try:
         descriptors = list(Path(f"/proc/{pid}/fd").iterdir())
-    except (FileNotFoundError, ProcessLookupError, PermissionError):
+    except FileNotFoundError, ProcessLookupError, PermissionError:
         # The process has exited; the descriptors of a zombie belong to root.
         return False
     for path in descriptors:

@@ -28,7 +28,7 @@ class PlaintextMonitor(Monitor):
             while True:
                 try:
                     return await self.connect(socket, PATIENCE_S)
-                except (FileNotFoundError, ConnectionRefusedError):
+                except FileNotFoundError, ConnectionRefusedError:
                     await asyncio.sleep(0.05)
 
     async def give(self, command, arguments, limit_s=PATIENCE_S):

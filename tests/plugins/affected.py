@@ -65,5 +65,5 @@ def changed_files(root, base):
             newest = int(git("log", "-1", "--format=%ct"))
             base = git("rev-list", "-1", "--first-parent", f"--min-age={newest - _RECENT_S}", "HEAD").strip()
         return git("diff", "--name-only", "--no-renames", "-z", "--merge-base", base, "--").split("\0")[:-1]
-    except (OSError, subprocess.CalledProcessError):
+    except OSError, subprocess.CalledProcessError:
         return None

@@ -49,6 +49,6 @@ def _holds(rule: Obj, value: str | None) -> bool:
         return (value is not None) == bool(operator == "Exists")
     try:
         difference = int(value or "") - int(values[0])
-    except (ValueError, IndexError):
+    except ValueError, IndexError:
         return False
     return difference > 0 if operator == "Gt" else difference < 0

@@ -71,7 +71,7 @@ async def stream_body(
     try:
         async for piece in answer.content.iter_any():
             await response.write(piece)
-    except (aiohttp.ClientError, OSError):
+    except aiohttp.ClientError, OSError:
         if request.transport is not None:
             request.transport.abort()  # a part must not look like the whole body
     return response

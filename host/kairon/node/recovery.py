@@ -67,11 +67,11 @@ class Recovery:
         context, entry = self._context, self._entry
         try:
             here = (await context.runtime.find(runtime_name(entry.namespace, entry.machine))).status
-        except (RuntimeFault, OSError, TimeoutError):
+        except RuntimeFault, OSError, TimeoutError:
             here = "unknown"
         try:
             there = await self._peer.diagnosis(entry.id)
-        except (PeerRefused, OSError, TimeoutError):
+        except PeerRefused, OSError, TimeoutError:
             there = {}
         phase, status = there.get("sessionPhase", ""), there.get("destinationRuntimeStatus", "")
         return {
@@ -110,7 +110,7 @@ class Recovery:
         except PeerUnable as unable:
             # A node that responds is not powered off, even if it was fenced.
             verdict.message = words("recovery_unable", target=entry.target, why=unable)
-        except (OSError, TimeoutError):
+        except OSError, TimeoutError:
             fenced = annotation(migration, NAMES.ann_fenced_node) == entry.target
             if action == "ForceAbort" and fenced:
                 verdict.back = verdict.from_disk = True

@@ -67,7 +67,7 @@ class Report:
                     self._steps.popleft()
                     continue
                 await pauses.wait()
-            except (OSError, TimeoutError):
+            except OSError, TimeoutError:
                 await pauses.wait()
 
     async def _write(self, step: _Step) -> None:

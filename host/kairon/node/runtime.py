@@ -152,7 +152,7 @@ class Runtime:
         """Whether the daemon can run machines."""
         try:
             await self._call("GET", "/readyz")
-        except (RuntimeFault, OSError):
+        except RuntimeFault, OSError:
             return False
         return True
 
@@ -272,6 +272,6 @@ async def _check_status(response: aiohttp.ClientResponse) -> None:
 def _reason(status: int, content: bytes) -> str:
     try:
         reason = orjson.loads(content).get("error")
-    except (orjson.JSONDecodeError, AttributeError):
+    except orjson.JSONDecodeError, AttributeError:
         reason = content.decode("utf-8", "replace").strip()[:500]
     return str(reason or f"kairon-runtime responded with HTTP {status} and no reason: see its log")

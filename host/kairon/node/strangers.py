@@ -101,7 +101,7 @@ class Strangers:
                     self._awaited = True
                 else:
                     await context.written_machines.change_status(machine, {**status, "runtimeID": ""})
-        except (ApiError, OSError):
+        except ApiError, OSError:
             self._awaited = True
             raise
 

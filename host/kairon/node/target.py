@@ -129,5 +129,5 @@ class Target:
             except PeerRefused as refused:
                 _LOG.error("node %s refused to abort migration %s: %s", entry.target, entry.id, refused)
                 return
-            except (ApiError, OSError, TimeoutError):
+            except ApiError, OSError, TimeoutError:
                 await pauses.wait()

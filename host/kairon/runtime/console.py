@@ -36,7 +36,7 @@ class _Line:
         try:
             async with asyncio.timeout(5):
                 await viewer.send_bytes(data)
-        except (OSError, TimeoutError, RuntimeError):
+        except OSError, TimeoutError, RuntimeError:
             self.viewers.discard(viewer)
 
 

@@ -336,7 +336,7 @@ class Fake:
     def _state(self, folder: Path) -> dict[str, Any]:
         try:
             return dict(json.loads((folder / _FILE).read_text()))
-        except (OSError, ValueError):
+        except OSError, ValueError:
             return {}
 
     async def find(self, machine: Machine, folder: Path, changed: Changed) -> Guest | None:

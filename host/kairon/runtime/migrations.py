@@ -361,7 +361,7 @@ def _check_proofs(offer: Offer) -> None:
     for volume, proof in offer.proofs.items():
         try:
             there = Path(proof.path).read_text(encoding="ascii")
-        except (OSError, UnicodeError):
+        except OSError, UnicodeError:
             there = ""
         if there != proof.content:
             where = Path(proof.path).parent

@@ -66,7 +66,7 @@ class Operations:
                 await response.write(first)
                 async for piece in pieces:
                     await response.write(piece)
-            except (RuntimeFault, ConnectionError):
+            except RuntimeFault, ConnectionError:
                 if request.transport is not None:
                     request.transport.abort()  # a part must not look like the whole file
         return response

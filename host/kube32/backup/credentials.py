@@ -102,7 +102,7 @@ def _user(name: str, row: Any) -> Obj:
 def _key(pem: str, what: str) -> ec.EllipticCurvePrivateKey:
     try:
         key = load_pem_private_key(pem.encode(), None)
-    except (ValueError, TypeError, UnsupportedAlgorithm):
+    except ValueError, TypeError, UnsupportedAlgorithm:
         raise BackupError(f"{what} is invalid") from None
     if not isinstance(key, ec.EllipticCurvePrivateKey) or not isinstance(key.curve, ec.SECP256R1):
         raise BackupError(f"{what} is not ECDSA P-256")

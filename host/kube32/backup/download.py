@@ -48,7 +48,7 @@ class _Records:
                 self._buffer += await anext(self._chunks)
         except TimeoutError:
             raise BackupError(f"the control plane sent no backup data for {SILENCE_S:g} s") from None
-        except (StopAsyncIteration, ConnectionError):
+        except StopAsyncIteration, ConnectionError:
             raise BackupError("the connection ended before the backup was complete") from None
 
 

@@ -26,7 +26,7 @@ def carry_over(backup: Backup, files: Mapping[str, bytes], used_revision: int) -
     saved = backup.credentials
     try:
         current = _read(files, saved)
-    except (BackupError, ValueError, LookupError, TypeError):
+    except BackupError, ValueError, LookupError, TypeError:
         return [], [_UNREADABLE]
     if credentials.ca_certificate(current) != credentials.ca_certificate(saved):
         return [], []

@@ -59,7 +59,7 @@ async def _pods_of(node: Obj, proof: str, context: ssl.SSLContext) -> list[Obj] 
         address = next(row["address"] for row in status["addresses"] if row["type"] == "InternalIP")
         endpoint = status["daemonEndpoints"]["kubeletEndpoint"]
         url = https_url(address, int(endpoint.get("Port") or endpoint["port"]))
-    except (KeyError, TypeError, ValueError, StopIteration):
+    except KeyError, TypeError, ValueError, StopIteration:
         return None
     if proof:
         transport = HttpTransport(url.replace("https:", "http:", 1), token=proof)
@@ -72,7 +72,7 @@ async def _pods_of(node: Obj, proof: str, context: ssl.SSLContext) -> list[Obj] 
         for pod in pods:
             typed(pod["metadata"]["uid"], str, "")
             typed(pod["metadata"]["namespace"], str, "")
-    except (BackupError, KeyError, TypeError):
+    except BackupError, KeyError, TypeError:
         return None
     return pods
 
@@ -87,7 +87,7 @@ async def _get(transport: HttpTransport, path: str) -> bytes | None:
                 if len(body) > _MOST_BYTES:
                     return None
             return bytes(body) if response.status == HTTPStatus.OK else None
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return None
     finally:
         await transport.close()

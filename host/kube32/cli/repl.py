@@ -112,5 +112,5 @@ def _is_incomplete(source: str) -> bool:
     try:
         with warnings.catch_warnings(action="ignore"):
             return codeop.compile_command(source) is None
-    except (SyntaxError, ValueError):  # the pod reports it
+    except SyntaxError, ValueError:  # the pod reports it
         return False

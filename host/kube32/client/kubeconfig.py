@@ -256,7 +256,7 @@ def _ssl_context(cluster: _Entry, user: _Entry) -> ssl.SSLContext:
     authority = cluster.content("certificate-authority")
     try:
         context = ssl.create_default_context(cadata=authority.decode("ascii") if authority else None)
-    except (ssl.SSLError, ValueError):
+    except ssl.SSLError, ValueError:
         raise KubeconfigError(
             f"the certificate-authority of cluster {cluster.name!r} is not PEM; replace it", file=cluster.file
         ) from None
@@ -272,7 +272,7 @@ def _ssl_context(cluster: _Entry, user: _Entry) -> ssl.SSLContext:
         raise KubeconfigError(f"user {user.name!r} has no {missing}; add it", file=user.file)
     try:
         _load_pair(context, certificate, key)
-    except (ssl.SSLError, ValueError):
+    except ssl.SSLError, ValueError:
         raise KubeconfigError(
             f"client-certificate and client-key of user {user.name!r} are not a matching "
             "PEM pair; replace them",

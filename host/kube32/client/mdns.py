@@ -95,7 +95,7 @@ def addresses_in(response: bytes, query: bytes) -> list[str]:
             at += _RECORD.size + size
             if kind == _TYPE_A:
                 found.append(socket.inet_ntoa(response[at - size : at]))
-    except (struct.error, IndexError, OSError):
+    except struct.error, IndexError, OSError:
         return []
     return found
 

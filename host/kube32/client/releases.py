@@ -18,5 +18,5 @@ async def control_plane_version(client: ApiClient) -> str:
         return ""
     try:
         return server_version(orjson.loads(body)["gitVersion"])
-    except (ValueError, LookupError, TypeError):
+    except ValueError, LookupError, TypeError:
         return ""

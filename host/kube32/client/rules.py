@@ -49,7 +49,7 @@ async def overview(client: ApiClient, summary: Obj, pod: Obj | None) -> Obj:
     found, message = {}, "its pod is gone; apply the file again"
     try:
         rules = [{"name": "", **rule} for rule in json.loads(data.get(SUMMARY_KEY, ""))]
-    except (ValueError, TypeError):
+    except ValueError, TypeError:
         rules, pod, message = [], None, f"configmap/{name_of(summary)} is invalid; apply the file again"
     if pod is not None:
         try:

@@ -49,7 +49,7 @@ async def turn_off(remote: RemoteDevice) -> Outcome:
         target = remote._output(name) if is_named else remote
         try:
             report = await target.act(REMOVAL["block"] if takes_block else plain)
-        except (ApiError, OSError):
+        except ApiError, OSError:
             outcome.add(name, text.devices.unresponsive(), REMOVAL["unresponsive_ms"])
             continue
         if not report["ok"] and not report.get("done"):

@@ -140,7 +140,7 @@ async def _kubelet_status(s: Session, worker: Worker, context: ssl.SSLContext | 
                 f"GET /pods HTTP/1.1\r\nHost: a\r\nAuthorization: Bearer {s.side.access.token}\r\n\r\n".encode()
             )
             return int((await reader.readline())[9:12] or 0)
-    except (ssl.SSLError, ConnectionError):
+    except ssl.SSLError, ConnectionError:
         return 0
     finally:
         writer.transport.abort()

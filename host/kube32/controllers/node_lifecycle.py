@@ -102,7 +102,7 @@ class NodeLifecycle:
         begun = loop.time()
         try:
             await self._client.create("SelfSubjectReview", {**_REVIEW})
-        except (ApiError, OSError):
+        except ApiError, OSError:
             return True
         return loop.time() - begun > _DEAF_S
 

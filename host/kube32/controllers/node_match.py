@@ -53,7 +53,7 @@ def _holds(labels: Mapping[str, str], expression: Obj) -> bool:
 def _compares(value: str | None, operator: str, values: list[str]) -> bool:
     try:
         number, bound = int(value or ""), int(values[0])
-    except (ValueError, IndexError):
+    except ValueError, IndexError:
         return False
     return number > bound if operator == "Gt" else number < bound
 

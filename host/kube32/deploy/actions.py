@@ -62,7 +62,7 @@ class Actions:
                 done = replace(action, detail=await action.run() or action.detail)
                 if action.subject and not action.is_quiet:
                     report(done.describe(is_done=True))
-        except (UserError, ApiError, OSError):
+        except UserError, ApiError, OSError:
             for work in self.after_failure:
                 with suppress(ApiError, OSError):
                     await work()

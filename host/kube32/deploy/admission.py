@@ -160,7 +160,7 @@ def _mismatch(value: object, kind: schemas.Type, path: str) -> str:
         return "" if isinstance(value, dict) else "a mapping"
     try:
         scalars.DECODERS[kind.name](value)
-    except (scalars.WrongType, ValueError):
+    except scalars.WrongType, ValueError:
         expected = _EXPECTED.get(kind.name, f"a valid {kind.name}")
         if isinstance(value, str) and expected.endswith("number"):
             advice = "; remove the quotes" if value.isdigit() else device_settings.number_advice(path, value)

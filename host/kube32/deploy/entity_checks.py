@@ -35,7 +35,7 @@ async def warnings(
         return []
     try:
         description = await RemoteDevice(client, device).description()
-    except (ApiError, OSError):
+    except ApiError, OSError:
         return []
     return in_description(device, description, rule_set, devices)
 
@@ -131,7 +131,7 @@ async def check_limits(cluster: Cluster, device: Obj) -> None:
         return
     try:
         description = await RemoteDevice(cluster.client, device).description()
-    except (ApiError, OSError):
+    except ApiError, OSError:
         return
     for _, problem in output_settings.faulty_limits(config, description):
         raise UserError(f"device/{name_of(device)} runs, but {problem}", 1)

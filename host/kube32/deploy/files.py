@@ -87,7 +87,7 @@ async def _adds_nothing(found: Inventory, away: NodeFolder, home: NodeFolder) ->
             current = await home.request("GET", name)
             if not current.startswith(earlier):
                 return False
-    except (ApiError, OSError):
+    except ApiError, OSError:
         return False
     return True
 

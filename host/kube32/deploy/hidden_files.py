@@ -36,7 +36,7 @@ async def warnings(cluster: Cluster, plan: Plan) -> list[str]:
                     f"the program will not read the deployed {name}, because it has stored its own copy; "
                     f"to delete that copy: kubectl delete --raw {shell.quote(used.url(name))}"
                 )
-    except (ApiError, OSError):
+    except ApiError, OSError:
         return found
     return found
 

@@ -78,7 +78,7 @@ class Dialer:
             found = await asyncio.get_running_loop().getaddrinfo(
                 url.hostname, port, family=socket.AF_INET, type=socket.SOCK_STREAM
             )
-        except (OSError, UnicodeError):
+        except OSError, UnicodeError:
             return _ERRORS["K32_ERR_NOENT"], b""
         address = str(found[0][4][0])
         verdict = await review(address, port)

@@ -23,7 +23,7 @@ class SavedOutputs:
             holder, value = (self.folder / str(pin)).read_text().split(" ")
             if holder == self.holder and 0 <= int(value) <= _MAX_VALUE:
                 return int(value)
-        except (OSError, ValueError):
+        except OSError, ValueError:
             pass
         return _ERRORS["K32_ERR_NOENT"]
 

@@ -117,6 +117,6 @@ def _end(content: bytes) -> tuple[Obj | None, int]:
         end |= {
             name: said[name] for name in ("startedAt", "finishedAt") if unix_seconds(said[name]) is not None
         }
-    except (ValueError, TypeError, KeyError, OverflowError):
+    except ValueError, TypeError, KeyError, OverflowError:
         return None, 0
     return end, restarts

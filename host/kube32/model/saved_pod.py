@@ -44,7 +44,7 @@ def read(data: bytes, sections: Sequence[SectionSeen]) -> SavedPod | None:
             start = section.offset + K32S.section_header.size
             try:
                 return _parsed(orjson.loads(data[start : start + section.length]))
-            except (ValueError, TypeError, KeyError):
+            except ValueError, TypeError, KeyError:
                 return None
     return None
 

@@ -23,7 +23,7 @@ def was_reset(transport: asyncio.BaseTransport | None) -> bool:
             probe.getpeername()
         finally:
             probe.detach()
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return True
     return False
 

@@ -66,7 +66,7 @@ def stored_login(config: Any, reference: Reference) -> Login | None:
         try:
             if login := _login(entries[key]):
                 return login
-        except (AttributeError, TypeError, ValueError):
+        except AttributeError, TypeError, ValueError:
             raise ValueError(f'the entry "{key}" has no valid "auth", the base64 of USER:PASSWORD') from None
     return None
 
@@ -103,7 +103,7 @@ def login_in(secret: Obj, reference: Reference) -> Login | None:
             return None
         else:
             cause = 'has no "auths"'
-    except (KeyError, TypeError, ValueError):
+    except KeyError, TypeError, ValueError:
         cause = "has no valid .dockerconfigjson"
     raise OciError(f'Secret "{name_of(secret)}" {cause}: use kubectl create secret docker-registry')
 

@@ -58,7 +58,7 @@ def _ask(program: str, server: str) -> Login | None:
     try:
         answer = json.loads(done.stdout)
         user, secret = str(answer["Username"]), str(answer["Secret"])
-    except (LookupError, TypeError, ValueError):
+    except LookupError, TypeError, ValueError:
         raise OciError(f"the credential helper {program} did not return valid credentials") from None
     if not secret:
         return None

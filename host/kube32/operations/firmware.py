@@ -201,7 +201,7 @@ async def _confirmed(cluster: Cluster, before: Standing, image: FirmwareImage, t
         await asyncio.sleep(_LOOK_S)
         try:
             now = Standing.of(await cluster.client.get("Node", node))
-        except (TransportError, TimeoutError, ConnectionError):
+        except TransportError, TimeoutError, ConnectionError:
             continue
         except ApiError as error:
             if error.is_temporary:

@@ -58,7 +58,7 @@ class PodLogs:
             await asyncio.sleep(_LOOK_S)
             try:
                 await self._look(from_now=False)
-            except (ApiError, TransportError, TimeoutError):
+            except ApiError, TransportError, TimeoutError:
                 continue  # the server is away, or busy
 
     def _is_ours(self, pod: Obj) -> bool:
@@ -94,7 +94,7 @@ class PodLogs:
                     *lines, rest = (rest + chunk).split(b"\n")
                     for line in lines:
                         self._say(pod, line)
-        except (ApiError, TransportError, TimeoutError):
+        except ApiError, TransportError, TimeoutError:
             return  # the pod is gone, or the server
         except BrokenPipeError:
             self._on_closed()

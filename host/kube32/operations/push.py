@@ -32,7 +32,7 @@ async def upload(cluster: Cluster, data: bytes, name: str) -> Obj:
         return await _put_data(cluster, data, name)
     try:
         return await _put_data(cluster, data, name)
-    except (ApiError, OSError, asyncio.CancelledError):
+    except ApiError, OSError, asyncio.CancelledError:
         with suppress(ApiError, OSError):
             async with asyncio.timeout(_CLEANUP_S):  # the version differs once any upload has arrived
                 await cluster.client.delete(

@@ -214,7 +214,7 @@ async def server_for_others(cluster: Cluster) -> str:
         found = await cluster.client.get("Endpoints", "kubernetes", "default")
         subset = found["subsets"][0]
         address, port = str(subset["addresses"][0]["ip"]), int(subset["ports"][0]["port"])
-    except (ApiError, LookupError, TypeError, ValueError):
+    except ApiError, LookupError, TypeError, ValueError:
         return cluster.server
     return cluster.server if is_loopback(address) else https_url(address, port)
 
@@ -246,7 +246,7 @@ def _check_own(path: Path, name: str) -> None:
         return
     except OSError as error:
         raise UserError(f"{error.strerror}; choose another file with --output", file=path) from None
-    except (TextError, TypeError, KeyError):
+    except TextError, TypeError, KeyError:
         users = []
     if users != [name]:
         raise UserError(

@@ -65,7 +65,7 @@ async def read(client: ApiClient, pod: Obj) -> History:
     """The last 24 hours."""
     try:
         return History.parse(await _send(client, pod, "history"))
-    except (ValueError, struct.error):
+    except ValueError, struct.error:
         raise OSError(f"pod {name_of(pod)} did not respond with a history") from None
 
 

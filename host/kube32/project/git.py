@@ -24,6 +24,6 @@ def _ask(file: Path, *words: str) -> bool | None:
     command = ["git", "-c", "core.fsmonitor=", *words, "--", file.name]
     try:
         done = subprocess.run(command, cwd=file.parent, capture_output=True, timeout=_TIMEOUT_S, check=False)
-    except (OSError, subprocess.TimeoutExpired):
+    except OSError, subprocess.TimeoutExpired:
         return None
     return {0: True, 1: False}.get(done.returncode)

@@ -66,7 +66,7 @@ class Known:
         """A number of spec.config."""
         try:
             value = float(self.config.get(key, default))
-        except (TypeError, ValueError):
+        except TypeError, ValueError:
             return default
         return value if math.isfinite(value) else default
 

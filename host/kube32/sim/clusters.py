@@ -127,7 +127,7 @@ class ClusterFolder:
         """What the ready file says, {} if there is none."""
         try:
             found = json.loads(files.read_shared(self.ready_file))
-        except (OSError, ValueError):
+        except OSError, ValueError:
             return {}
         return found if isinstance(found, dict) else {}
 

@@ -236,7 +236,7 @@ class Console:
                     if not skipping:
                         await self._say(terminal, [text.console.too_long(limit=limit)])
                     pending, skipping = b"", True
-        except (OSError, TimeoutError, asyncio.CancelledError):
+        except OSError, TimeoutError, asyncio.CancelledError:
             pass
         finally:
             terminal.close()

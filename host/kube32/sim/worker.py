@@ -144,7 +144,7 @@ async def _join_or_go_offline(
         try:
             async with asyncio.timeout(limits.node_offline_start_ms / 1000):
                 issued[first.name] = await credentials.join(access, first, address)
-        except (OSError, TimeoutError):
+        except OSError, TimeoutError:
             return True
     await _join_all(access, seats, address, issued)
     return False

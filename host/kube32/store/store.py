@@ -255,7 +255,7 @@ class Store:
                 parsed = orjson.loads(value)
                 if not isinstance(parsed["metadata"], dict):
                     raise TypeError
-            except (ValueError, TypeError, KeyError):
+            except ValueError, TypeError, KeyError:
                 journal.faults.append(f"the record of {write.key!r} is not a valid object")
                 continue
             self._tree.set(key, Entry(key, value, write.revision))

@@ -60,7 +60,7 @@ def keep_alive(sock: socket.socket, idle_s: int, interval_s: int, probes: int, t
     ):
         try:
             sock.setsockopt(socket.IPPROTO_TCP, getattr(socket, name), value)
-        except (AttributeError, OSError):
+        except AttributeError, OSError:
             pass
 
 

@@ -17,7 +17,7 @@ def pixels_of(png: bytes) -> bytes:
     try:
         signature, _, width, height, kind, size, chunk = _HEAD.unpack_from(png)
         rows = zlib.decompressobj().decompress(png[_HEAD.size : _HEAD.size + size], _MAX_BYTES)
-    except (struct.error, zlib.error):
+    except struct.error, zlib.error:
         raise ValueError("not a PNG") from None
     stride = 1 + 3 * width
     is_ours = (signature, kind, chunk) == (b"\x89PNG\r\n\x1a\n", b"\x08\x02\0\0\0", b"IDAT")
@@ -33,7 +33,7 @@ def read_reference(file: Path) -> bytes:
         return pixels_of(read_bounded(file, _MAX_BYTES))
     except OSError as error:
         raise UserError(f"{error.strerror}; {advice}", file=file) from None
-    except (ValueError, TextError):
+    except ValueError, TextError:
         raise UserError(
             f"{file} is not a screenshot saved by kube32-cli, or has been re-encoded; {advice}"
         ) from None

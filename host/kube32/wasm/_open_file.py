@@ -63,7 +63,7 @@ class OpenFile:
         try:
             if write_at(self.fd, data, start) < len(data):
                 raise NoRoom
-        except (OSError, NoRoom):
+        except OSError, NoRoom:
             room.resize(new_size, size)
             os.ftruncate(self.fd, size)
             raise

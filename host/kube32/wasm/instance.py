@@ -476,7 +476,7 @@ class Instance:
         try:
             self._share.grow(pages * K32S.page_bytes)
             self._memory.grow(pages)
-        except (NoMemory, NativeTrap):  # of the node, or of the system
+        except NoMemory, NativeTrap:  # of the node, or of the system
             self._out_of_memory = text.traps.memory_node
             return -1
         self._out_of_memory = None

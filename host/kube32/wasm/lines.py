@@ -46,7 +46,7 @@ def lines_of(places: Collection[int], sections: Mapping[str, bytes]) -> dict[int
                 names = _file_names(data, header, sections)
                 found |= {p: f"{names[file]}:{line}" for p, (file, line) in rows.items() if file in names}
             position = header.end
-    except (IndexError, ValueError, ZeroDivisionError):
+    except IndexError, ValueError, ZeroDivisionError:
         pass
     return found
 

@@ -64,7 +64,7 @@ class Watcher:
             version = await self.list()
             try:
                 await self.watch(version)
-            except (aiohttp.ClientError, asyncio.IncompleteReadError):
+            except aiohttp.ClientError, asyncio.IncompleteReadError:
                 pass
             self.relists += 1
 

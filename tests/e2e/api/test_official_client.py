@@ -202,7 +202,7 @@ def test_a_watch_goes_on_after_its_connection_broke(
                     seen.append((event["type"], found.name))
                     proxy.cut()
                     core.create_namespaced_config_map(SPACE, config_map(f"broken-{len(seen)}"))
-            except (urllib3.exceptions.HTTPError, OSError):
+            except urllib3.exceptions.HTTPError, OSError:
                 breaks += 1
     assert seen == [("ADDED", f"broken-{number}") for number in range(4)]
     assert breaks >= 3

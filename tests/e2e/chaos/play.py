@@ -404,7 +404,7 @@ class Play:
                 if status < 300 or status in (404, 409, 422):
                     return status, json.loads(answer)
                 assert status >= 429, answer
-            except (OSError, http.client.HTTPException):
+            except OSError, http.client.HTTPException:
                 connection.close()
             assert time.monotonic() < deadline, (method, path, answer)
             time.sleep(_LOOK_S * 5)

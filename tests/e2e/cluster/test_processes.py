@@ -360,7 +360,7 @@ def ask_kubelet(port: int, path: str, certificate: Path | None) -> bytes:
             tls.sendall(f"GET {path} HTTP/1.1\r\nHost: kubelet\r\nConnection: close\r\n\r\n".encode())
             while data := tls.recv(65536):
                 answer += data
-    except (ssl.SSLError, ConnectionError):
+    except ssl.SSLError, ConnectionError:
         pass
     return answer
 

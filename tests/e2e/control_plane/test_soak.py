@@ -54,7 +54,7 @@ class Soak:
         try:
             connection.request(*request)
             return connection.getresponse()
-        except (ConnectionError, ssl.SSLEOFError):
+        except ConnectionError, ssl.SSLEOFError:
             self.statuses["reconnected"] += 1
             connection.close()
             connection.request(*request)

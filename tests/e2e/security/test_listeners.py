@@ -43,7 +43,7 @@ def ask(listener, method, path, body=None, *, tls=False, **headers):
             return connection.getresponse().status
         except ConnectionRefusedError:
             raise
-        except (ConnectionError, ssl.SSLError, http.client.BadStatusLine):
+        except ConnectionError, ssl.SSLError, http.client.BadStatusLine:
             return CLOSED
 
 

@@ -11,7 +11,7 @@ from tests.patience import PATIENCE
 def serves(cluster: SimCluster) -> bool:
     try:
         return cluster.http("GET", "/readyz")[0] == 200
-    except (TimeoutError, OSError, http.client.HTTPException):
+    except TimeoutError, OSError, http.client.HTTPException:
         return False
 
 

@@ -62,7 +62,7 @@ class Phone:
                 connection.request(method, target, body, {"Content-Type": CONTENT_TYPE})
                 response = connection.getresponse()
                 return response.status, response.read()
-            except (ConnectionError, http.client.IncompleteRead):
+            except ConnectionError, http.client.IncompleteRead:
                 return 0, b""
 
     def ask(self, operation, rest=b"", credential=None):

@@ -96,7 +96,9 @@ class Buildah:
             "--include=python3-venv,python-is-python3",
             "--dpkgopt=force-unsafe-io",
         ]
-        subprocess.run(["mmdebstrap", "--quiet", *options, container.SUITE, self.work / "base.tar"], check=True)
+        subprocess.run(
+            ["mmdebstrap", "--quiet", *options, container.SUITE, self.work / "base.tar"], check=True
+        )
         base = re.search(r"^FROM (\S+)", CONTAINERFILE.read_text(), re.MULTILINE)[1]
         self.from_scratch(base, f"ADD base.tar /\nENV PATH=/usr/bin:/bin PIP_CERT={CERTIFICATES}")
         # pip trusts what this computer trusts, such as a company's proxy.

@@ -64,7 +64,7 @@ class Clock:
         def is_ready():
             try:
                 return any(_select(readers, writers, others, 0))
-            except (OSError, ValueError):  # another thread has closed it
+            except OSError, ValueError:  # another thread has closed it
                 return True
 
         if timeout_s != 0 and not is_ready():

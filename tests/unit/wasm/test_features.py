@@ -138,7 +138,7 @@ def test_a_module_that_lies_is_refused_or_runs_within_its_bounds(
     try:
         module = lab.engine.load(bytes(wasm[:cut]))
         pod = lab.instance(module, limit)
-    except (ModuleRefused, Trap):
+    except ModuleRefused, Trap:
         return
     for export in module.info.abi_exports:
         arguments = [0] * len(ABI.exports[export].signature[0])

@@ -202,7 +202,7 @@ class Transfer:
                     if state in ("cancelling", "active", "device"):
                         with suppress(TimeoutError):
                             await asyncio.wait_for(self.news.wait(), 0.05)
-        except (TimeoutError, VmmFault):
+        except TimeoutError, VmmFault:
             await self._monitor.yank({"type": "migration"})
 
     async def _clean(self) -> None:

@@ -60,7 +60,7 @@ def _decoded(exported: str) -> bytes:
     stream = zlib.decompressobj()
     try:
         content = stream.decompress(base64.b64decode(exported), size + 1)
-    except (ValueError, zlib.error):
+    except ValueError, zlib.error:
         content = b""
     if len(content) != size or not stream.eof:
         raise BadRequest(

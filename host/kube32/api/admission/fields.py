@@ -57,7 +57,7 @@ def duplicates(raw: bytes) -> list[str]:
     found: list[str] = []
     try:
         _collect(json.loads(raw, object_pairs_hook=tuple), "", found)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return []
     return found
 

@@ -37,7 +37,7 @@ def allowed(live: Obj, node: Node, scope: Scope, decode: Callable[[Obj], object]
         last = scope.of(last)
         changed, _ = object_fields.compare(live, last, node)
         return difference(owned(object_fields.applied(last, node)), changed)
-    except (ValueError, TypeError, KeyError, RecursionError, ApiFailure):
+    except ValueError, TypeError, KeyError, RecursionError, ApiFailure:
         return {}
 
 

@@ -118,7 +118,7 @@ def _given(entries: Any, limits: Limits) -> Owners | None:
         if len(orjson.dumps(entries)) > limits.store_value_bytes:
             return None
         return owners.given(entries)
-    except (ValueError, TypeError, RecursionError):
+    except ValueError, TypeError, RecursionError:
         return None
 
 
@@ -129,7 +129,7 @@ def _tracked(track: Callable[[], Owners]) -> Owners | None:
     """
     try:
         return track()
-    except (NotTyped, TypeError, RecursionError):
+    except NotTyped, TypeError, RecursionError:
         return None
 
 

@@ -53,7 +53,7 @@ def _date_time(value: str) -> bool:
 def _byte(value: str) -> bool:
     try:
         base64.b64decode(value, validate=True)
-    except (binascii.Error, ValueError):
+    except binascii.Error, ValueError:
         return False
     return True
 

@@ -152,7 +152,7 @@ def _presented(resource: CustomResource, entry: Entry, limits: Limits) -> Entry:
         pruning.fill(resource.storage_node, obj, limits.custom_object_bytes)
         if not resource.is_stored_version:
             pruning.prune(resource.node, obj)
-    except (pruning.TooMuchDefaulted, RecursionError):
+    except pruning.TooMuchDefaulted, RecursionError:
         obj = {**orjson.loads(entry.value), "apiVersion": resource.api_version}
     value = orjson.dumps(obj)
     return entry if value == entry.value else Entry(entry.key, value, entry.revision, obj)

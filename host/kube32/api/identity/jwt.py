@@ -41,7 +41,7 @@ def verify(key: ec.EllipticCurvePublicKey, token: str) -> Obj:
         raise BadToken("it is not signed with ES256") from None
     except InvalidSignatureError:
         raise BadToken("its signature does not match this cluster's key") from None
-    except (InvalidTokenError, orjson.JSONDecodeError):
+    except InvalidTokenError, orjson.JSONDecodeError:
         claims = None
     if not isinstance(claims, dict):
         raise BadToken("it is not a well-formed JWT")

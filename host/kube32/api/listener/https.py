@@ -171,7 +171,7 @@ class Front:
                 for part in _parts(piece, self._limits.api_write_chunk_bytes):
                     await out.write(part)
             await out.write_eof()
-        except (asyncio.CancelledError, ConnectionError):
+        except asyncio.CancelledError, ConnectionError:
             raise
         except Exception as error:
             protocol = request.protocol

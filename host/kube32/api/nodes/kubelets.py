@@ -265,7 +265,7 @@ class KubeletConnector:
         port = endpoint.get("Port") or endpoint.get("port")
         try:
             host = ipaddress.ip_address(str(rows[0].get("address")))
-        except (IndexError, ValueError):
+        except IndexError, ValueError:
             host = None
         if node in self.near:
             host = ipaddress.ip_address(self.near[node])
@@ -313,7 +313,7 @@ async def _past_stale_connections(
     while True:
         try:
             return await send()
-        except (aiohttp.ServerDisconnectedError, aiohttp.ClientOSError, ConnectionResetError):
+        except aiohttp.ServerDisconnectedError, aiohttp.ClientOSError, ConnectionResetError:
             if not _IS_REUSED.get():
                 raise
 

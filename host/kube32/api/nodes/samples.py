@@ -90,7 +90,7 @@ class Sampler:
                 stream = await self._kubelets.request(node, "GET", "/stats")
                 body = await stream.read(_STATS_BYTES)
             sample = _sample(body) if stream.status == 200 else None
-        except (ApiFailure, BodyCut, TimeoutError, OSError, ValueError):
+        except ApiFailure, BodyCut, TimeoutError, OSError, ValueError:
             sample = None
         before = self._samples.pop(node, None)
         # Like in metrics-server, a node that does not answer is left out.

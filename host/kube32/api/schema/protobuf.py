@@ -163,7 +163,7 @@ def _time(parts: Message, micro: bool) -> str | None:
         if micro:
             return rfc3339_micro(seconds * 1_000_000_000 + _signed(_last(parts, 2, 0)) % 1_000_000_000)
         return rfc3339(seconds)
-    except (ValueError, OverflowError, OSError):
+    except ValueError, OverflowError, OSError:
         raise ValueError(text.admission.protobuf_time()) from None
 
 

@@ -96,7 +96,7 @@ def _bytes(value: Any) -> str:
     digits = value.replace("\n", "").replace("\r", "")
     try:
         base64.b64decode(digits, validate=True)
-    except (binascii.Error, ValueError):
+    except binascii.Error, ValueError:
         raise ValueError(text.admission.base64(at=_first_illegal(digits))) from None
     return digits
 

@@ -45,7 +45,7 @@ async def refuse_on_spdy(channel: Channel, failure: ApiFailure, protocol: str, s
             for stream in opened:
                 await stream.end()
             await reading
-    except (TimeoutError, SpdyError):
+    except TimeoutError, SpdyError:
         pass
     finally:
         reading.cancel()

@@ -121,7 +121,7 @@ class Decoder:
             raise SpdyError(f"a header block has more than {_BLOCK_BYTES} bytes")
         try:
             return _pairs(plain)
-        except (struct.error, UnicodeDecodeError):
+        except struct.error, UnicodeDecodeError:
             raise SpdyError("a header block is incomplete or not valid text") from None
 
 

@@ -47,7 +47,7 @@ async def _resolve(host: str) -> str | None:
     loop = asyncio.get_running_loop()
     try:
         found = await loop.getaddrinfo(host, None, family=socket.AF_INET, type=socket.SOCK_STREAM)
-    except (OSError, UnicodeError):
+    except OSError, UnicodeError:
         return None
     return str(found[0][4][0])
 

@@ -159,7 +159,7 @@ async def _refused(stream: KubeletStream) -> ApiFailure:
     try:
         body = await stream.read(_ERROR_BYTES)
         message = orjson.loads(body)["message"]
-    except (BodyCut, orjson.JSONDecodeError, TypeError, KeyError):
+    except BodyCut, orjson.JSONDecodeError, TypeError, KeyError:
         message = text.workloads.kubelet_status(status=stream.status)
     return ApiFailure(stream.status if stream.status >= 400 else 502, str(message))
 

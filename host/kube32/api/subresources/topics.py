@@ -150,5 +150,5 @@ async def deliver(
         return None
     except ApiFailure as failure:
         return 0 if NAMES.header_not_delivered in failure.headers else None
-    except (BodyCut, orjson.JSONDecodeError, TypeError, KeyError, ValueError):
+    except BodyCut, orjson.JSONDecodeError, TypeError, KeyError, ValueError:
         return None

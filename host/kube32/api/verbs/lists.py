@@ -235,7 +235,7 @@ def _decode(token: str) -> Position:
     try:
         value = orjson.loads(base64.b64decode(token + "=" * (-len(token) % 4), altchars=b"-_", validate=True))
         position = Position(value["rv"], value["last"], value["seen"])
-    except (ValueError, binascii.Error, KeyError, TypeError):
+    except ValueError, binascii.Error, KeyError, TypeError:
         raise bad_request(text.requests.bad_continue()) from None
     kinds = (type(position.revision), type(position.last), type(position.seen))
     if kinds != (int, str, int) or position.revision < 1 or position.seen < 0:

@@ -113,7 +113,7 @@ async def _undo(s: Session, run: str) -> None:
         data = response.body["data"]
         requests = [Undo.read(stored) for stored in orjson.loads(data["undo"])]
         modules = data["modules"].split()
-    except (ValueError, LookupError, TypeError, AttributeError):
+    except ValueError, LookupError, TypeError, AttributeError:
         raise Unmet(f"its record is damaged: kubectl delete -n {NAMESPACE} configmap/{run}") from None
     if not is_signed(s.side.access, response.body):
         _list_left(run, [one for one in requests if not _is_harmless(one, run)], modules)

@@ -96,5 +96,5 @@ class Checks:
                 if response.status != HTTPStatus.OK:
                     return []
                 return [str(blocker) for blocker in orjson.loads(await response.read())["blockers"]]
-        except (OSError, ApiError, ValueError, KeyError, TypeError):
+        except OSError, ApiError, ValueError, KeyError, TypeError:
             return []

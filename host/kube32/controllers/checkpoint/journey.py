@@ -223,7 +223,7 @@ class Journey:
                 with suppress(TimeoutError):
                     async with asyncio.timeout(_PAUSE_MAX_S):
                         await self._bound.wait()
-            except (StepFailed, ApiError, OSError):
+            except StepFailed, ApiError, OSError:
                 await pauses.wait()
 
     async def _take_back(self, pod: Obj, cause: str) -> None:

@@ -210,7 +210,7 @@ class Snapshots:
 async def _body(response: ClientResponse) -> Any:
     try:
         return orjson.loads(await response.read())
-    except (orjson.JSONDecodeError, OSError):
+    except orjson.JSONDecodeError, OSError:
         return None
 
 

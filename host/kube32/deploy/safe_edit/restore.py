@@ -66,7 +66,7 @@ async def _restore(cluster: Cluster, plan: Plan, change: Change, original: Obj) 
         current = await objects.stored(cluster, change.manifest)
         if not await _lacks_pod(cluster, current):
             return ""
-    except (ApiError, OSError):
+    except ApiError, OSError:
         return ""
     if obstacle := _obstacle(change, original):
         return f"no version is running, and the previous one was not restored, because {obstacle}"

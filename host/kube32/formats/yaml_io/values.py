@@ -46,7 +46,7 @@ def _json(text: str) -> Any:
     try:
         found = orjson.loads(text)
         orjson.dumps(found)  # fails if nested too deeply
-    except (orjson.JSONDecodeError, orjson.JSONEncodeError):
+    except orjson.JSONDecodeError, orjson.JSONEncodeError:
         return None
     return found
 

@@ -120,7 +120,7 @@ async def _stream(
                 async with asyncio.timeout(stall_s):
                     await response.write(data)
         await response.write_eof()
-    except (TimeoutError, TransportError):
+    except TimeoutError, TransportError:
         if request.transport is not None:
             request.transport.abort()
     finally:

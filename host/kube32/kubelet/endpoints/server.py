@@ -193,7 +193,7 @@ class KubeletServer:
             return refusal.answer()
         except NotHere as missing:
             return not_found(str(missing)).answer()
-        except (ConnectionResetError, asyncio.CancelledError):
+        except ConnectionResetError, asyncio.CancelledError:
             raise
         except Exception:
             _LOG.exception("%s %s", request.method, request.rel_url.raw_path)

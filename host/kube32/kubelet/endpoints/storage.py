@@ -51,9 +51,9 @@ class StorageEndpoint:
             raise bad_request(text.storage.path(path=path[:200], limit=_PATH_BYTES))
         try:
             return await verb(self._storage, request, path.strip("/"), place)
-        except (FileNotFoundError, NotADirectoryError):
+        except FileNotFoundError, NotADirectoryError:
             raise not_found(text.storage.missing(path=path, node=self._node)) from None
-        except (IsADirectoryError, FileExistsError):
+        except IsADirectoryError, FileExistsError:
             raise _conflict(text.storage.folder(path=path)) from None
         except OSError as error:
             if (

@@ -63,7 +63,7 @@ async def read_facts(
         async with asyncio.timeout(within_s):
             over = await _is_over(client, hold, namespace)
             return Facts(over, await _pod_here(client, namespace, name, node))
-    except (ApiError, OSError):
+    except ApiError, OSError:
         return None
 
 

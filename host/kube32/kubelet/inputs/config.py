@@ -167,7 +167,7 @@ class SavedSource(ConfigSource):
 def _decoded(value: Any) -> bytes:
     try:
         return base64.b64decode(str(value), validate=True)
-    except (binascii.Error, ValueError):
+    except binascii.Error, ValueError:
         return b""
 
 

@@ -75,5 +75,5 @@ def resource_value(pod: Obj, reference: Obj, container: Obj | None, node: NodeFa
     try:
         value, by = parse_quantity(str(amount)), parse_quantity("1" if divisor == "0" else divisor)
         return str(math.ceil(value / by))
-    except (ValueError, ZeroDivisionError):
+    except ValueError, ZeroDivisionError:
         raise ConfigError(text.statuses.field_unknown(path=reference.get("resource", ""))) from None

@@ -108,7 +108,7 @@ class NodeStorage:
         try:
             with files.open_shared(child(self.images, f"{name}.wasm")) as file:
                 return file.read(most)
-        except (FileNotFoundError, IsADirectoryError):
+        except FileNotFoundError, IsADirectoryError:
             return None
 
     def bundle(self, image: str) -> Path:

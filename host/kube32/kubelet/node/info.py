@@ -56,5 +56,5 @@ def _os_image() -> str:
 def _read(path: str) -> str:
     try:
         return Path(path).read_text(encoding="ascii").strip()
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return ""

@@ -85,7 +85,7 @@ class SnapshotFetch:
             self._answer.cancel()
         try:
             response = await self._answer
-        except (asyncio.CancelledError, Exception):
+        except asyncio.CancelledError, Exception:
             return
         await response.close()
 

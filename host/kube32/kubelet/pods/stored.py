@@ -95,14 +95,14 @@ def _has_spec(file: Path, pod: Obj) -> bool:
 
     try:
         return inputs(orjson.loads(_read(file) or b"")) == inputs(pod)
-    except (ValueError, TypeError, AttributeError):
+    except ValueError, TypeError, AttributeError:
         return False
 
 
 def _read(file: Path) -> bytes | None:
     try:
         return read_bounded(file, MAX_BYTES)
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return None
 
 

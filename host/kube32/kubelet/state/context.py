@@ -44,7 +44,7 @@ class PodState:
         try:
             found = json.loads(self._path.read_bytes())
             self._restarts = {str(k): int(v) for k, v in found["restarts"].items()}
-        except (OSError, ValueError, KeyError, TypeError, AttributeError):
+        except OSError, ValueError, KeyError, TypeError, AttributeError:
             pass
 
     def restarts(self, container: str) -> int | None:

@@ -204,7 +204,7 @@ def _parse(file: Path) -> StateRecord | None:
     """None if the file is missing or damaged. Raises OSError."""
     try:
         return state_records.parse(read_bounded(file, state_records.RECORD_BYTES))
-    except (FileNotFoundError, ValueError):
+    except FileNotFoundError, ValueError:
         return None
 
 
@@ -213,5 +213,5 @@ async def _is_deleted(client: ApiClient, workload: Workload) -> bool:
     namespace, plural, name = workload.path.split("/")
     try:
         return await client.find(KINDS[plural], name, namespace) is None
-    except (ApiError, OSError):
+    except ApiError, OSError:
         return False

@@ -162,7 +162,7 @@ async def may_be_board(cluster: Cluster, target: Obj) -> bool:
     """Whether the target of a move can be a board."""
     try:
         nodes = (await cluster.client.list("Node")).items
-    except (ApiError, OSError):
+    except ApiError, OSError:
         return False
     return any(
         status_of(node).get("nodeInfo", {}).get("architecture") == "xtensa"

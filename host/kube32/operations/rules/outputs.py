@@ -95,7 +95,7 @@ async def read(cluster: Cluster, only: set[str] | None = None) -> tuple[list[Out
             continue
         try:
             outputs += await _outputs_of(RemoteDevice(cluster.client, device), device)
-        except (ApiError, OSError):
+        except ApiError, OSError:
             unread.append(name)
     return outputs, unread
 

@@ -284,7 +284,7 @@ class Connection(asyncio.Protocol):
                     self._transport.write(piece)
                 if self._drained is not None:
                     await self._drain()
-        except (TransportError, TimeoutError):
+        except TransportError, TimeoutError:
             # It has begun, so that cutting it off is the only way to tell.
             self._transport.abort()
             return False

@@ -117,7 +117,7 @@ class _Reader:
             node = self._constant(node.id)
         try:
             return orjson.loads(orjson.dumps(ast.literal_eval(node)))
-        except (ValueError, TypeError, RecursionError):
+        except ValueError, TypeError, RecursionError:
             raise UncertainError from None
 
     def _constant(self, name: str) -> ast.expr:

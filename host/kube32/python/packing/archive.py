@@ -103,7 +103,7 @@ def _entries_in(annotation: str) -> dict[str, bytes]:
             end = content_at + packed_size
             entries[data[at + 1 : sizes_at].decode()] = data[at:end]
             at = end
-    except (ValueError, IndexError, struct.error):
+    except ValueError, IndexError, struct.error:
         return {}
     return entries if "main.mpy" in entries else {}
 
@@ -140,7 +140,7 @@ def flags_of(annotation: str) -> int:
     """0 if the annotation is not a program."""
     try:
         return base64.b64decode(annotation[:_HEADER_CHARS])[_HASH_BYTES]
-    except (ValueError, IndexError):
+    except ValueError, IndexError:
         return 0
 
 

@@ -53,7 +53,7 @@ def _play_round(site, plan, players):
             try:
                 try:
                     action(player)
-                except (ViolationError, NoResponseError):
+                except ViolationError, NoResponseError:
                     player.note(f"The rules' log:\n{player.rules_log()}")
                     player.check_for_traps()
                     raise

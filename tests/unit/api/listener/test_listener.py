@@ -86,7 +86,7 @@ async def read_end(reader: asyncio.StreamReader) -> bytes:
         try:
             while piece := await reader.read(65536):
                 data += piece
-        except (ConnectionError, ssl.SSLError):
+        except ConnectionError, ssl.SSLError:
             pass
     return data
 
@@ -231,7 +231,7 @@ async def test_headers_without_end_lose_the_connection(client: Client, limits: L
             await writer.drain()
             sent += len(line)
             await asyncio.sleep(0)
-    except (ConnectionError, ssl.SSLError):
+    except ConnectionError, ssl.SSLError:
         pass
     answer = await read_end(reader)
     assert answer == b"" or answer.startswith((b"HTTP/1.1 400", b"HTTP/1.1 431", b"HTTP/1.0 4"))

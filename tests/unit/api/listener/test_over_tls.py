@@ -201,7 +201,7 @@ async def test_a_followed_log_is_given_up_when_its_reader_goes(served: Served) -
             while True:
                 await response.write(b"line\n")
                 await asyncio.sleep(0.01)
-        except (ConnectionError, asyncio.CancelledError):
+        except ConnectionError, asyncio.CancelledError:
             gone.set()
             raise
 

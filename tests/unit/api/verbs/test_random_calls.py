@@ -69,7 +69,7 @@ class Watch:
             try:
                 async with asyncio.timeout(0.05):
                     data = await anext(self.body)
-            except (TimeoutError, StopAsyncIteration):
+            except TimeoutError, StopAsyncIteration:
                 return
             for line in bytes(data).splitlines():
                 self._take(orjson.loads(line))

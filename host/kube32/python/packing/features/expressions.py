@@ -96,6 +96,6 @@ def _is_at(node: ast.expr, line: bytes) -> bool:
     """The loader changes some lines before it parses them, and the tree then has other columns."""
     try:
         found = ast.parse(line[node.col_offset : node.end_col_offset], mode="eval").body
-    except (SyntaxError, ValueError):
+    except SyntaxError, ValueError:
         return False
     return ast.dump(found) == ast.dump(node)
