@@ -105,6 +105,8 @@ NUMBERS = """
 """
 
 
+# CPython deprecates complex(z, w), which MicroPython supports.
+@pytest.mark.filterwarnings(r"ignore:complex\(\) argument:DeprecationWarning")
 def test_complex_numbers_compute_what_python_does(read):
     printed = "\n    for each in results:\n        print(complex(each).real, complex(each).imag)"
     *lines, facts, texts = start(read(NUMBERS + printed + "\n    print(facts)\n    print(z, w, 2j)")).log

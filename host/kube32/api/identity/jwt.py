@@ -5,7 +5,7 @@ import hashlib
 import orjson
 from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric import ec
-from jwt import InvalidAlgorithmError, InvalidSignatureError, InvalidTokenError, PyJWS
+from jwt import InvalidAlgorithmError, InvalidSignatureError, InvalidTokenError, Key, PyJWS
 from jwt.algorithms import ECAlgorithm
 from jwt.utils import base64url_encode
 
@@ -28,7 +28,7 @@ def key_id(key: ec.EllipticCurvePublicKey) -> str:
 def sign(key: ec.EllipticCurvePrivateKey, claims: Obj) -> str:
     """Returns a signed token with these claims."""
     header = {"kid": key_id(key.public_key()), "typ": None}  # Kubernetes' tokens have no `typ`
-    return _JWS.encode(orjson.dumps(claims), key, _ALGORITHM, header)
+    return _JWS.encode(orjson.dumps(claims), Key.load(key, _ALGORITHM), _ALGORITHM, header)
 
 
 def verify(key: ec.EllipticCurvePublicKey, token: str) -> Obj:
@@ -36,7 +36,7 @@ def verify(key: ec.EllipticCurvePublicKey, token: str) -> Obj:
     if token.count(".") != 2 or not token.isascii():
         raise BadToken("it is neither a known token nor a JWT")
     try:
-        claims = orjson.loads(_JWS.decode(token, key, [_ALGORITHM]))
+        claims = orjson.loads(_JWS.decode(token, Key.load(key, _ALGORITHM), [_ALGORITHM]))
     except InvalidAlgorithmError:
         raise BadToken("it is not signed with ES256") from None
     except InvalidSignatureError:
