@@ -1,7 +1,7 @@
-"""Makes the container image without a container engine: Debian's Python, Kube32's wheel, and a small shell.
+"""Makes the container image without a container engine: Python, Kube32's wheel, and a small shell.
 
 The archive is an OCI layout that `docker load` and `podman load` take too. Its layers change as seldom as they can:
-Debian, the libraries, Kube32.
+Debian with Python, the libraries, Kube32.
 """
 
 import gzip
@@ -25,12 +25,12 @@ import orjson
 
 from kube32 import caches
 from kube32.console.errors import UserError
+from kube32_build.packaging import container_python
 from kube32_build.steps import run
 from kube32_build.system_packages import MissingPackages
 
-SUITE = "forky"  # Debian 14: earlier releases lack this Python
-PYTHON = "3.14"
-PACKAGES = (f"python{PYTHON}-minimal", f"libpython{PYTHON}-stdlib", "base-files", "busybox", "netbase")
+SUITE = "bookworm"
+PACKAGES = ("busybox", "netbase")
 ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}
 DATA = "/data"
 USER = 1000
@@ -46,8 +46,8 @@ _LEFT_OUT = (
     "var/lib/apt",
 )
 _NEVER_USED = r"/(pygments/(lexers|styles|formatters)|ensurepip|pydoc_data|turtledemo|wsgiref)/"
-_PACKAGES_AT = f"usr/local/lib/python{PYTHON}/dist-packages"
-_GLIBC = 43  # of Debian 14: 2.43
+_PACKAGES_AT = f"{container_python.LIBRARY}/site-packages"
+_GLIBC = 36  # of Debian 12: 2.36
 _LAYER = "application/vnd.oci.image.layer.v1.tar+gzip"
 _MANIFEST = "application/vnd.oci.image.manifest.v1+json"
 _CONFIG = "application/vnd.oci.image.config.v1+json"
@@ -72,11 +72,12 @@ def make(wheel: Path, folder: Path, epoch: int) -> Path:
     with tempfile.TemporaryDirectory() as temporary:
         root = Path(temporary, "root")
         _debian(root, epoch)
+        container_python.install(root)
         _install(root, wheel)
         _compile(root, epoch)
         parts: list[Callable[[str], bool]] = [
-            lambda path: not path.startswith("usr/local/"),
-            lambda path: path.startswith("usr/local/") and not _is_kube32(path),
+            lambda path: not path.startswith((_PACKAGES_AT, "usr/local/bin/")),
+            lambda path: path.startswith(_PACKAGES_AT) and not _is_kube32(path),
             _is_kube32,
         ]
         layers = [_layer(root, part, epoch, Path(temporary, f"layer-{n}")) for n, part in enumerate(parts)]
@@ -103,8 +104,8 @@ def _debian(root: Path, epoch: int) -> None:
     for applet in _APPLETS:
         if not (root / "bin" / applet).exists():
             (root / "bin" / applet).symlink_to("busybox")
-    (root / "usr/bin/python3").unlink(missing_ok=True)
-    (root / "usr/bin/python3").symlink_to(f"python{PYTHON}")
+    (root / "usr/bin").mkdir(exist_ok=True)
+    (root / "usr/bin/python3").symlink_to(f"/{container_python.PROGRAM}")
     (root / "etc/passwd").write_text(
         f"root:x:0:0:root:/root:/bin/sh\nkube32:x:{USER}:{USER}::{DATA}:/bin/sh\n"
     )
@@ -134,7 +135,7 @@ def _install(root: Path, wheel: Path) -> None:
         "--target",
         str(target),
         "--only-binary=:all:",
-        f"--python-version={PYTHON}",
+        f"--python-version={container_python.VERSION}",
         "--implementation=cp",
     ]
     command += [f"--platform={name}" for name in platforms]
@@ -165,27 +166,12 @@ def _compile(root: Path, epoch: int) -> None:
     """Compiles all modules, loads them once and reads the contract. The user in the container cannot keep what comes of
     that, and would wait at each start.
 
-    The image's own Python does it, started by its own loader, so that this needs neither root nor the same Python here.
+    The image's own Python does it, so that this needs neither root nor the same Python here.
     """
-    loader = next(iter([*root.glob("lib64/ld-linux*"), *root.glob("lib/ld-linux*")]), None)
-    if loader is None:
-        raise UserError(f"Debian's {', '.join(PACKAGES)} contain no dynamic loader")
-    libraries = ":".join(
-        str(path) for path in [*root.glob("lib/*-linux-gnu"), *root.glob("usr/lib/*-linux-gnu")]
-    )
-    python = [
-        str(loader),
-        "--library-path",
-        libraries,
-        str(root / f"usr/bin/python{PYTHON}"),
-        "-P",
-        "-s",
-        "-S",
-    ]
+    python = [str(root / container_python.PROGRAM), "-P", "-s", "-S"]
     packages = root / _PACKAGES_AT
     (packages / "kube32" / caches.PRECOMPILED).touch()
     environment = {
-        "PYTHONHOME": str(root / "usr"),
         "PYTHONPATH": str(packages),
         "PYTHONHASHSEED": "0",
         "LC_ALL": "C.UTF-8",
@@ -212,7 +198,7 @@ def _compile(root: Path, epoch: int) -> None:
         "unchecked-hash",
     ]
     run(
-        [*command, "-s", str(root), "-p", "/", str(root / f"usr/lib/python{PYTHON}"), str(packages)],
+        [*command, "-s", str(root), "-p", "/", str(root / container_python.LIBRARY)],
         environment,
     )
 

@@ -9,7 +9,7 @@ import tempfile
 from pathlib import Path
 
 from kube32_build import debian
-from kube32_build.packaging import container, release
+from kube32_build.packaging import container, container_python, release
 from kube32_build.steps import alone
 
 from kube32.contract import paths
@@ -90,17 +90,13 @@ class Buildah:
         self.run("push", PAUSE, f"docker-archive:{archive}:{PAUSE}")
 
     def kairon(self, archive):
-        """Debian with its own Python stands in for the Containerfile's base image."""
-        options = [
-            "--variant=essential",
-            "--include=python3-venv,python-is-python3",
-            "--dpkgopt=force-unsafe-io",
-        ]
-        subprocess.run(
-            ["mmdebstrap", "--quiet", *options, container.SUITE, self.work / "base.tar"], check=True
-        )
+        """Debian with conda-forge's Python stands in for the Containerfile's base image."""
+        options = ["--variant=essential", "--dpkgopt=force-unsafe-io"]
+        container_python.install(self.work / "python")
+        subprocess.run(["mmdebstrap", "--quiet", *options, "bookworm", self.work / "base.tar"], check=True)
         base = re.search(r"^FROM (\S+)", CONTAINERFILE.read_text(), re.MULTILINE)[1]
-        self.from_scratch(base, f"ADD base.tar /\nENV PATH=/usr/bin:/bin PIP_CERT={CERTIFICATES}")
+        path = f"/{container_python.PREFIX}/bin:/usr/bin:/bin"
+        self.from_scratch(base, f"ADD base.tar /\nCOPY python /\nENV PATH={path} PIP_CERT={CERTIFICATES}")
         # pip trusts what this computer trusts, such as a company's proxy.
         self.build(KAIRON, f"--volume={CERTIFICATES}:{CERTIFICATES}:ro", "--file", CONTAINERFILE, paths.ROOT)
         self.run("push", KAIRON, f"docker-archive:{archive}:{KAIRON}")
