@@ -132,6 +132,7 @@ class SimCluster:
     long_leases: bool = field(default_factory=leases.long_by_default)
     control_plane_kind: str = os.environ.get("KUBE32_CONTROL_PLANE") or "simulator"
     control_plane_name: str = "control"
+    cold: bool = False
     _idle: IdleConnections = field(default_factory=IdleConnections, init=False, repr=False)
 
     def start(
@@ -155,7 +156,7 @@ class SimCluster:
         command = [str(program), *folder.prepare()]
         if not keeps and "--enable-flash" not in arguments:
             command.append("--ephemeral")
-        started = warm.start([*command, *arguments], folder.log_file, long_leases=self.long_leases)
+        started = warm.start([*command, *arguments], folder.log_file, self.long_leases, self.cold)
         process = Process(name, folder.path, started)
         self.processes[name] = process
         if wait:

@@ -53,10 +53,10 @@ _SERVER.set_forkserver_preload(
 
 
 def start(
-    command: Sequence[str], log: Path, long_leases: bool = False
+    command: Sequence[str], log: Path, long_leases: bool = False, cold: bool = False
 ) -> "subprocess.Popen[bytes] | Process":
-    """Starts a command that writes to the end of `log`."""
-    if _is_warm(command, os.environ):
+    """Starts a command that writes to the end of `log`. If `cold`, it has no modules but its own."""
+    if not cold and _is_warm(command, os.environ):
         environment = {**os.environ, leases.VARIABLE: "1" if long_leases else ""}
         return Process(command, environment, Path.cwd(), (Path(os.devnull), log, log))
     with log.open("ab") as file:

@@ -50,7 +50,8 @@ class Cost:
 @pytest.fixture(scope="module")
 def world(tmp_path_factory: pytest.TempPathFactory) -> Iterator[World]:
     """A control plane and two workers with ten pods that tick every second."""
-    cluster = SimCluster(tmp_path_factory.mktemp("idle"))
+    # A warm process would also count the memory of every other command's modules.
+    cluster = SimCluster(tmp_path_factory.mktemp("idle"), cold=True)
     try:
         cluster.control_plane()
         for node in ("node-a", "node-b"):

@@ -15,6 +15,7 @@ from dataclasses import dataclass, field
 from typing import Any
 from urllib.parse import urlsplit
 
+from kube32.contract import NAMES
 from tests.conftest import SimCluster
 from tests.e2e.support.counters import serves
 from tests.patience import PATIENCE_S
@@ -116,9 +117,12 @@ def test_what_was_answered_is_there_after_each_kill(own_cluster: SimCluster) -> 
         found = {item["metadata"]["name"]: item for item in listed["items"]}
         for writer in writers:
             judge(turn, writer, found)
-        versions = [int(item["metadata"]["resourceVersion"]) for item in found.values()]
         now = int(listed["metadata"]["resourceVersion"])
-        assert now > max(highest, *versions), f"kill {turn}: the revision went back"
+        # A controller writes this one, which can be the newest write after the restart.
+        if certificate := found.pop(NAMES.configmap_ca, None):
+            assert now >= int(certificate["metadata"]["resourceVersion"])
+        versions = [int(item["metadata"]["resourceVersion"]) for item in found.values()]
+        assert now > max([highest, *versions]), f"kill {turn}: the revision went back"
         highest = now
     assert "damaged" not in process.log
 

@@ -23,6 +23,8 @@ SHIPPED = re.compile(
 LEFT_OUT = re.compile(
     r"complex|cmath|float/(int_big_float|true_value|types)|doubleprec|micropython/.*(native|viper)|unicode/file|_fair"
 )
+# CPython names the allowed range, and MicroPython does not.
+_MATH_ERROR = re.compile(r"= expected a .*(input|number|integer).*")
 NOT_PASSING = {
     "extmod/asyncio_heaplock.py": "select.poll allocates",
     "float/float_divmod.py": "needs double precision",
@@ -75,7 +77,7 @@ def expected(name):
         if not stored.exists():
             stored.parent.mkdir(parents=True, exist_ok=True)
             write_atomic(stored, _output_of_cpython(name), durable=False)
-        output = stored.read_bytes().decode()
+        output = _MATH_ERROR.sub("= math domain error", stored.read_bytes().decode())
     return output.replace("\n", "")
 
 

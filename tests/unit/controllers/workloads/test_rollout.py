@@ -87,8 +87,8 @@ def test_every_rollout_ends_and_keeps_to_its_bounds(
         assert sum(available.values()) >= replicas - most_less
         if (old.replicas, new.replicas) == (0, replicas):
             break
-        available["new"] = data.draw(st.integers(available["new"], new.replicas), "ready")
-        if data.draw(st.booleans(), "all"):
+        available["new"] = data.draw(st.integers(available["new"], new.replicas), label="ready")
+        if data.draw(st.booleans(), label="all"):
             available["new"] = new.replicas
     else:
         available["new"] = new.replicas
