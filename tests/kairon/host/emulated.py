@@ -54,6 +54,8 @@ def _write_kairon_disk(folder: Path) -> Path:
                 shutil.copy2(file.locate(), tree / "lib" / file)
     for package in (kairon, kube32):
         shutil.copytree(Path(package.__file__).parent, tree / "lib" / package.__name__)
+    (tree / "lib/kube32.dist-info").mkdir()
+    (tree / "lib/kube32.dist-info/METADATA").write_text(f"Name: kube32\nVersion: {kube32.__version__}\n")
     compileall.compile_dir(tree / "lib", quiet=2)
     (tree / "bin").mkdir()
     for name in ("node", "runtime"):
