@@ -32,6 +32,7 @@ ONLY_IN_MAKE_CONFORMANCE = (
     "peripherals/self-test",
     "directories/card",
     "socket-errors/node-without-tls",
+    "socket-trust/limits-of-boards",
 )
 # Only `make conformance` can cut its cluster's power, and has the firmware.
 SCENARIOS = [
