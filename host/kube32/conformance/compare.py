@@ -5,7 +5,8 @@ import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from functools import cache
-from os.path import commonprefix
+from itertools import takewhile
+from operator import eq
 from pathlib import Path
 from typing import Any
 
@@ -27,7 +28,8 @@ class Difference:
     reference: str
 
     def __str__(self) -> str:
-        start = max(0, len(commonprefix([self.tested, self.reference])) - _SHOWN_CHARS // 2)  # noqa: RUF071
+        alike = sum(takewhile(bool, map(eq, self.tested, self.reference)))
+        start = max(0, alike - _SHOWN_CHARS // 2)
         tested, reference = _excerpt(self.tested, start), _excerpt(self.reference, start)
         where = f"{self.step}: {self.path}" if self.path else self.step
         return f"{where}\n  tested:    {tested}\n  reference: {reference}"
