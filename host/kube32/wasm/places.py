@@ -3,7 +3,7 @@
 Reads the module's own custom sections: "name", and the line table of a build for debugging.
 """
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from itertools import islice
 
 from kube32.contract import ABI, text
@@ -42,17 +42,29 @@ def places_of(
         if frame is frames[0]:
             offset = trapping_offset(wasm[body:end], offset, trap_code)
         where.append(body + offset)
-    custom = _custom_sections(wasm, info)
-    lines = lines_of({at - start for at in where}, custom)
-    names = _function_names(custom.get("name", b""))
-    names |= {e.index: name for name, e in info.exports.items() if e.kind == "func"}
+    lines = lines_of({at - start for at in where}, _custom_sections(wasm, info))
+    names = function_names(wasm, info, [frame.function for frame in frames])
     found = []
     for frame, at in zip(frames, where, strict=True):
-        name = demangled(names.get(frame.function) or text.traps.function(index=frame.function))
+        name = names[frame.function]
         line = lines.get(at - start)
         own = not (name.startswith(ABI.library_prefixes) or (line or "").startswith("/"))
-        found.append(Place(_plain(name), _plain(line or text.traps.byte(offset=f"{at:#x}")), own))
+        found.append(Place(name, _plain(line or text.traps.byte(offset=f"{at:#x}")), own))
     return tuple(found)
+
+
+def function_names(wasm: bytes, info: ModuleInfo, indexes: Iterable[int] | None = None) -> dict[int, str]:
+    """Readable names by function index, by default for every function that the module defines.
+
+    Indexes count the imports too. A function without a name is called "function 5".
+    """
+    names = _function_names(_custom_sections(wasm, info).get("name", b""))
+    names |= {e.index: name for name, e in info.exports.items() if e.kind == "func"}
+    if indexes is None:
+        indexes = range(len(info.imports), len(info.functions))
+    return {
+        index: _plain(demangled(names.get(index) or text.traps.function(index=index))) for index in indexes
+    }
 
 
 def source_line(debug_wasm: bytes, info: ModuleInfo, code_offset: int) -> str | None:

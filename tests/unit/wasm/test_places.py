@@ -7,10 +7,13 @@ import pytest
 import wasmtime
 from tests.unit.wasm.conftest import Lab
 
+from kube32.contract import LIMITS
+from kube32.formats.wasm_module import parse_module
 from kube32.sdk.compilers import c_compiler
 from kube32.sdk.rendering import C_HEADER, bindings
 from kube32.wasm import Trap
 from kube32.wasm.lines import lines_of
+from kube32.wasm.places import function_names
 
 DIVIDES = """#include "runtime/k32_app_abi.h"
 
@@ -68,6 +71,13 @@ def test_a_module_without_names_tells_numbers_and_exports(lab: Lab) -> None:
     wat = '(module (memory 1) (func unreachable) (func (export "k32_tick") (param i32) (call 0)))'
     found = places(lab, bytes(wasmtime.wat2wasm(wat)))
     assert [place.partition(" (module byte 0x")[0] for place in found] == ["function 0", "k32_tick"]
+
+
+def test_every_defined_function_has_a_name_by_its_index() -> None:
+    wat = """(module (import "env" "k32_log" (func (param i32 i32))) (memory 1)
+      (func $inner) (func) (func $outer (export "k32_tick") (param i32)))"""
+    wasm = bytes(wasmtime.wat2wasm(wat))
+    assert function_names(wasm, parse_module(wasm, LIMITS)) == {1: "inner", 2: "function 2", 3: "k32_tick"}
 
 
 def test_an_endless_loop_tells_where_it_was(lab: Lab) -> None:
