@@ -14,6 +14,7 @@ from kube32.client.api import ApiError
 from kube32.console.errors import UserError
 from kube32.console.help_sections import InSections
 from kube32.console.messages import BUILD
+from kube32.console.shared_help import board_help
 from kube32.console.terminal import escape_output
 from kube32.contract import paths
 from kube32_build.commands import chip as chip_verbs
@@ -119,7 +120,9 @@ def render_types(check: bool) -> None:
     "--board",
     type=chosen.BoardName(),
     metavar="BOARD",
-    help="Make a host build with this board's heap limits, instead of a chip image.",
+    help=board_help(
+        "Build the firmware for this computer with the heap limits of BOARD, instead of a chip image."
+    ),
 )
 @click.option(
     "--variant",
@@ -268,7 +271,9 @@ def _show_core(accept: bool) -> None:
 @click.option(
     "-o", "--output", type=_PATH, metavar="FILE", help="Write the binary partition table (flashed at 0x8000)."
 )
-@click.option("--board", type=chosen.BoardName(), metavar="BOARD", help="Check against this board's flash.")
+@click.option(
+    "--board", type=chosen.BoardName(), metavar="BOARD", help=board_help("Check against the flash of BOARD.")
+)
 @click.option(
     "--flash-size",
     type=click.Choice([f"{1 << power}MB" for power in range(8)], case_sensitive=False),

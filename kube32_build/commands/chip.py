@@ -10,6 +10,7 @@ from kube32.boards import catalog
 from kube32.boards.catalog import Board, readable
 from kube32.console.errors import UserError
 from kube32.console.messages import BUILD
+from kube32.console.shared_help import optional_list
 from kube32.system import needs_unix
 from kube32.system.shell import pip_install
 from kube32_build.commands import chosen, listing, signing
@@ -79,6 +80,7 @@ def make_image(
 
 
 @click.command("boards")
+@optional_list
 @click.option("--json", "as_json", is_flag=True, help="Print all fields as JSON.")
 @click.pass_context
 def list_boards(context: click.Context, as_json: bool) -> None:

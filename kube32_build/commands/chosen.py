@@ -10,6 +10,7 @@ from kube32.boards import catalog
 from kube32.boards.catalog import readable, user_folder
 from kube32.console.errors import UserError
 from kube32.console.messages import BUILD
+from kube32.console.shared_help import board_help
 
 
 def own_folder(context: click.Context | None) -> Path | None:
@@ -56,5 +57,5 @@ option = click.option(
     default="native",
     show_default=True,
     metavar="BOARD",
-    help="Board name; see kube32-build boards.",
+    help=board_help("Generate the files for BOARD."),
 )

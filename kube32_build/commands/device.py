@@ -16,6 +16,7 @@ import click
 
 from kube32.boards.catalog import Board
 from kube32.console.errors import UserError
+from kube32.console.shared_help import board_help
 from kube32.formats.firmware_image import MAX_BYTES
 from kube32.formats.text_files import TextError, read_bounded
 from kube32.system import shell
@@ -70,7 +71,7 @@ def _symbol_options(verb: Callable[..., None]) -> Callable[..., None]:
         "--board",
         type=chosen.BoardName(),
         metavar="BOARD",
-        help="Decode crash backtraces with the last build for BOARD.",
+        help=board_help("Decode crash backtraces with the last build for BOARD."),
     )
     source = click.option(
         "--from",

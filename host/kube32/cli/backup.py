@@ -15,6 +15,7 @@ from kube32.cli.options import PATH, InOrder, output_option, wants_json
 from kube32.client.cluster import Cluster, run_in_cluster
 from kube32.console.errors import UserError
 from kube32.console.output import print_json
+from kube32.console.shared_help import board_help
 from kube32.contract import CONSTANTS
 from kube32.system import shell
 
@@ -114,7 +115,10 @@ def inspect(file: str, output: str) -> None:
     "board",
     default="",
     metavar="BOARD",
-    help="Write the data directory for k32node, with the limits of a board such as devkit (default: for kube32-sim).",
+    help=board_help(
+        "Write the data directory for the firmware as the control plane, within the limits of BOARD "
+        "(default: for the simulator)."
+    ),
 )
 @click.option("--name", default="", help="The control plane's node name (default: as in the backup).")
 @restore_options

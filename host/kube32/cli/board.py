@@ -67,15 +67,22 @@ async def type_text(remote: RemoteBoard, text: str) -> None:
 
 
 @board.command()
-@click.argument("keys", nargs=-1, required=True, metavar="KEY...")
-@_on_board
-async def press(remote: RemoteBoard, keys: Sequence[str]) -> None:
-    """Press and release keys.
+@click.argument("names", nargs=-1, required=True, metavar="BUTTON|KEY...")
+@click.pass_context
+def press(context: click.Context, names: Sequence[str]) -> None:
+    """Press and release buttons and keys.
 
+    BUTTON is the name of a button Device on a simulated board. It takes precedence over a key of the same name.
     KEY is a character, Enter, Backspace, Tab, Space, Esc, Up, Down, Left, Right, or G0 for the button on GPIO 0.
     To hold modifiers, put Shift+, Fn+, Ctrl+, Opt+ or Alt+ before it, as in Ctrl+s.
     """
-    await actions.press(remote, [actions.stroke_of(key) for key in keys])
+    from kube32.operations.board.buttons import press_all
+
+    async def verb(cluster: Cluster) -> int:
+        await press_all(cluster, plain_name("Node", context.meta["node"]), names)
+        return 0
+
+    run_in_cluster(context.obj, verb)
 
 
 @board.command()

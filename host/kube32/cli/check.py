@@ -8,6 +8,7 @@ import click
 from kube32.cli.options import HERE, PATH, command_line, output_option, wants_json
 from kube32.console.errors import UserError
 from kube32.console.output import print_json
+from kube32.console.shared_help import board_help
 
 
 @click.command()
@@ -16,7 +17,7 @@ from kube32.console.output import print_json
     "--board",
     default="",
     metavar="BOARD",
-    help="Check against this board's pins and limits (default: the board of test.yaml).",
+    help=board_help("Check against the pins and limits of BOARD (default: the `hardware` of test.yaml)."),
 )
 @click.option(
     "--devices",

@@ -11,6 +11,8 @@ from kube32.console.messages import CLI
 from kube32.console.output import print_json
 from kube32.operations.names import plain_name
 
+_all_option = click.option("-A", "--all-namespaces", is_flag=True, help="Show the Devices of all namespaces.")
+_selector_option = click.option("-l", "--selector", default="", help="Label selector, such as room=kitchen.")
 _watch_option = click.option("-w", "--watch", is_flag=True, help="Keep printing the Devices that change.")
 _interval_option = click.option(
     "--interval",
@@ -37,20 +39,29 @@ def _show(context: click.Context, output: str, watch: bool, interval: float | No
 
 
 @click.group(cls=InOrder, invoke_without_command=True)
-@click.option("-A", "--all-namespaces", is_flag=True, help="Show the Devices of all namespaces.")
-@click.option("-l", "--selector", default="", help="Label selector, such as room=kitchen.")
+@_all_option
+@_selector_option
 @_reading_options
 @click.pass_context
 def devices(context: click.Context, /, **options: Any) -> None:
     """Print the readings of sensors, and operate switches.
 
-    Without a command, prints each Device with its health and current readings. With --watch, -o json prints one
-    object per line.
+    The default command is list. With --watch, -o json prints one object per line.
     """
     if context.invoked_subcommand is None:
         _show(context, **options)
     elif any(options.values()):
         raise click.UsageError(f'put the options after the subcommand "{context.invoked_subcommand}"')
+
+
+@devices.command("list")
+@_all_option
+@_selector_option
+@_reading_options
+@click.pass_context
+def list_devices(context: click.Context, /, **options: Any) -> None:
+    """Print each Device with its health and current readings."""
+    _show(context, **options)
 
 
 @devices.command("get")

@@ -4,13 +4,32 @@ import click
 
 from kube32.cli.options import output_option, wants_json
 from kube32.client.cluster import Cluster, run_in_cluster
-from kube32.console.output import print_json
+from kube32.console.output import print_json, print_table
 from kube32.operations.names import plain_name
 
 
 @click.group()
 def node() -> None:
-    """Create join tokens, read the logs of nodes, and remove nodes."""
+    """List and remove nodes, read their logs, and create join tokens."""
+
+
+@node.command("list")
+@output_option
+@click.pass_context
+def node_list(context: click.Context, output: str) -> None:
+    """List the nodes with their status, role, board and version."""
+    from kube32.operations.nodes.listing import COLUMNS, listed
+
+    async def verb(cluster: Cluster) -> int:
+        as_json = wants_json(output)
+        rows = await listed(cluster)
+        if as_json:
+            print_json(rows)
+        else:
+            print_table([[*map(str.upper, COLUMNS)], *([*row.values()] for row in rows)])
+        return 0
+
+    run_in_cluster(context.obj, verb)
 
 
 @node.command("invite")

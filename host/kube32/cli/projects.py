@@ -4,9 +4,11 @@ import click
 
 from kube32.cli.options import output_option, wants_json
 from kube32.client.cluster import Cluster, run_in_cluster
+from kube32.console.shared_help import optional_list
 
 
 @click.command()
+@optional_list
 @output_option
 @click.pass_context
 def projects(context: click.Context, output: str) -> None:

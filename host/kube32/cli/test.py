@@ -9,6 +9,7 @@ import click
 from kube32.cli.options import PATH
 from kube32.cli.reported_runs import until_signal, write_report
 from kube32.console.errors import UserError
+from kube32.console.shared_help import board_help
 from kube32.formats.user_files import read_once
 
 
@@ -18,14 +19,16 @@ from kube32.formats.user_files import read_once
     "--board",
     default="",
     metavar="BOARD",
-    help="Also run the steps on the firmware of a simulated board, such as cardputer, and report "
-    "differences.",
+    help=board_help(
+        "Also run the steps on the firmware on this computer, as a worker with the limits, pins and parts"
+        " of BOARD, and report differences from the simulator."
+    ),
 )
 @click.option(
     "--control-plane",
     default="",
     metavar="BOARD",
-    help="Like --board, but the board, such as devkit, is also the control plane.",
+    help=board_help("Like --board, but the firmware is also the control plane."),
 )
 @click.option("--junit", type=PATH, metavar="FILE", help="Write a JUnit XML report.")
 @click.option(

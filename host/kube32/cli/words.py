@@ -18,6 +18,13 @@ _OF_KUBECTL = (
 )
 # "logs" is one too, but whoever types it here wants those of a project.
 _OF_SIM = ("up", "invite", "join", "ls", "stop", "start", "rm")
+# Words that users try in order to see what there is.
+_LISTED_BY = {
+    "list": "kube32-cli projects, kube32-cli devices or kube32-cli node list",
+    "status": "kube32-cli projects, kube32-cli devices or kube32-cli node list",
+    "nodes": "kube32-cli node list",
+    "checkpoints": "kubectl get checkpoints",
+}
 _OF_ALL_VERBS = ("-n", "--namespace", "--context", "--kubeconfig")
 # Its --namespace is that of a role.
 _OWN_NAMESPACE = ["user", "add"]
@@ -42,10 +49,14 @@ def in_front(words: list[str]) -> list[str]:
 
 
 def of_another(words: list[str]) -> str:
-    """What to type instead if the verb is one of kubectl or kube32-sim, else "". `words`: as `in_front` gives them."""
-    at = next((at for at, word in enumerate(words) if word in (*_OF_KUBECTL, *_OF_SIM)), None)
-    if at is None or any(not word.startswith("-") for word in words[:at:2]):
+    """What to type instead if the verb belongs elsewhere, else "". `words`: as `in_front` gives them."""
+    at = 0
+    while at < len(words) and words[at].startswith("-"):
+        at += 2 if words[at] in _OF_ALL_VERBS else 1
+    if at >= len(words) or words[at] not in (*_OF_KUBECTL, *_OF_SIM, *_LISTED_BY):
         return ""
+    if words[at] in _LISTED_BY:
+        return f'unknown command "{words[at]}"; run {_LISTED_BY[words[at]]}'
     if words[at] in _OF_SIM:
         return f"{words[at]} is a command of kube32-sim; run: kube32-sim {shell.join(words[at:])}"
     instead = f"{words[at]} is a command of kubectl; run: kubectl {shell.join(words)}"

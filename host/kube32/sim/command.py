@@ -1,5 +1,6 @@
 """The command kube32-sim."""
 
+import copy
 import sys
 from collections.abc import Awaitable, Callable, Sequence
 from pathlib import Path
@@ -10,10 +11,11 @@ from kube32 import __version__
 from kube32.console.errors import UserError
 from kube32.console.messages import SIM
 from kube32.console.program import Program
+from kube32.console.shared_help import board_help
 from kube32.contract import PROFILES, limits_for
 from kube32.net.hosts import is_loopback
 from kube32.sim.addresses import everywhere
-from kube32.sim.lifecycle import VERBS
+from kube32.sim.lifecycle import VERBS, ls
 from kube32.sim.options import (
     INGRESS_PORT,
     LARGEST_PORT,
@@ -46,7 +48,6 @@ _ELSEWHERE = {
     "destroy": "rm",
     "down": "stop",
     "halt": "stop",
-    "list": "ls",
     "get": "ls",
     "ps": "ls",
     "status": "ls",
@@ -294,7 +295,7 @@ def _show_all_help(context: click.Context, _: click.Parameter, is_given: bool) -
     "--hardware",
     default="",
     metavar="BOARD",
-    help="Board whose pins and devices the first node simulates, such as cardputer, cardputer-adv or devkit.",
+    help=board_help("Give the simulator's first node the limits, pins and parts of BOARD."),
 )
 @click.option(
     "--sim-i2c",
@@ -485,6 +486,9 @@ def _refuse_flags(context: click.Context, verb: str) -> None:
 
 for _verb in VERBS:
     app.add_command(_verb)
+_list = copy.copy(ls)
+_list.hidden = True
+app.add_command(_list, "list")
 fork_into(app)
 
 

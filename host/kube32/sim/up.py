@@ -10,6 +10,7 @@ from kube32.backup.options import Choices, restore_options
 from kube32.client.kubeconfig_file import check_change, file_to_change
 from kube32.console.errors import UserError
 from kube32.console.option_sections import OptionSections
+from kube32.console.shared_help import board_help
 from kube32.sim import boards, firmware_control_plane, plaintext, qemu, shrinking, simulated_boards
 from kube32.sim.clusters import ClusterFolder, Record, changing
 from kube32.sim.exits import ends_cleanly
@@ -89,18 +90,21 @@ _PATHS = ("--storage", "--console", "--egress-ca", "--snapshot-dir")
     "--board",
     multiple=True,
     metavar="BOARD",
-    help="Add a node that runs the firmware as a local process; repeatable. The cluster may already be "
-    "running. Give a board such as cardputer to simulate its heap, flash and hardware, or native for no "
-    "specific board.",
+    help=board_help(
+        "Add the firmware on this computer, as a worker with the limits, pins and parts of BOARD; "
+        "repeatable, also for a running cluster. Give native for no specific board."
+    ),
 )
 @click.option(
     "--hardware",
     "simulated",
     multiple=True,
     metavar="[NODE=]BOARD",
-    help="Board whose pins and devices a node simulates, such as cardputer, cardputer-adv or devkit; repeatable. "
-    "The first without NODE is that of the first node. Each other one adds a worker to those of --nodes, also "
-    "to a running cluster.",
+    help=board_help(
+        "Give a node of the simulator the limits, pins and parts of BOARD; repeatable. The first without "
+        "NODE applies to the first node. Each other one adds a worker to those of --nodes, also to a "
+        "running cluster."
+    ),
 )
 @click.option(
     "--sim-i2c",
@@ -112,8 +116,10 @@ _PATHS = ("--storage", "--console", "--egress-ca", "--snapshot-dir")
     "--control-plane",
     default="",
     metavar="BOARD",
-    help="Run the firmware as the control plane, with the limits of a board such as devkit. Options after -- "
-    "are then those of k32node.",
+    help=board_help(
+        "Run the firmware on this computer as the control plane, with the limits, pins and parts of "
+        "BOARD. Options after -- are then those of k32node."
+    ),
 )
 @click.option(
     "--chip-heap",

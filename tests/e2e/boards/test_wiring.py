@@ -111,3 +111,26 @@ def test_a_number_survives_a_power_cut_and_a_new_range(desk):
     desk.send("DELETE", f"{DEVICES}/limit")
     desk.wait(f"{CORE}/pods", lambda pods: not pods["items"])
     desk.reads(desk.create("limit", driver="number", config=config), value=20)
+
+
+def test_a_button_is_pressed_by_its_name(desk):
+    def press(*names, code=0):
+        return desk.cluster.cli("board", "card", "press", *names, code=code)
+
+    start = desk.create("start", driver="button", pins={"pin": 10}, config={"debounce-ms": "200"})
+    up = desk.create("up", driver="button", pins={"pin": 11}, config={"active": "high", "pull": "none"})
+    desk.send("PUT", f"{HARDWARE}/pins/11", b"low")
+    desk.reads(start, pressed=False, presses=0)
+    desk.wait(up, lambda answer: not answer["readings"]["pressed"])
+    before = desk.send("GET", up)[1]["readings"]["presses"]
+
+    assert "node card has no button of this name, and 'stat' is not a key" in press("start", "stat", code=2)
+    assert "no keyboard" in press("Up", code=1)
+    press("start", "up", "start")
+    assert desk.send("GET", start)[1]["readings"] == {"pressed": False, "presses": 2}
+    assert desk.send("GET", up)[1]["readings"] == {"pressed": False, "presses": before + 1}
+
+    desk.cluster.cli("board", "card", "set", "start", "pressed=true")
+    desk.reads(start, pressed=True, presses=3)
+    assert "already pressed" in press("start", code=1)
+    assert desk.send("GET", start)[1]["readings"]["pressed"]

@@ -28,6 +28,12 @@ def test_boards_are_added_and_start_and_end_with_their_cluster(home):
     assert boards_of(home) == {"bed": "devkit", "bed-board-2": "cardputer", "porch": "devkit"}
 
     home.type("kube32-cli", "deploy", str(write(home.folder / "app", {"devices.yaml": DEVICES})))
+    nodes = [line.split()[:4] for line in home.type("kube32-cli", "node", "list").splitlines()]
+    assert nodes[:2] == [["NAME", "STATUS", "ROLE", "BOARD"], ["bed", "Ready", "control-plane", "devkit"]]
+    assert json.loads(home.type("kube32-cli", "node", "list", "-o", "json"))[2]["role"] == "worker"
+    assert "air" in home.type("kube32-cli", "devices", "list", "-A")
+    assert "app" in home.type("kube32-cli", "projects", "list")
+    assert home.sim("list") == home.sim("ls")
     home.sim("rm", "bed-board-2")
     home.sim("stop")
     assert "Running" not in home.sim("ls")

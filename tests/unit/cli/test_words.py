@@ -1,11 +1,15 @@
 """Command lines as users of kubectl write them."""
 
+import click
 import pytest
 from click.testing import CliRunner
+from kube32_build.main import app as build
+from tests.unit.reference.cli import commands
 
 from kube32.cli.command import app
 from kube32.cli.words import in_front, of_another
 from kube32.console.errors import UserError
+from kube32.console.shared_help import board_help
 from kube32.operations.names import plain_name
 from kube32.sim.command import app as simulator
 from kube32.sim.command import run
@@ -55,6 +59,30 @@ def test_each_program_knows_the_commands_of_the_other(
         with pytest.raises(SystemExit):
             run()
         assert capsys.readouterr().err.endswith(f": kube32-cli {verb} hello\n")
+
+
+def test_a_guess_at_a_listing_names_the_command() -> None:
+    assert of_another(["--context=a", "nodes"]) == 'unknown command "nodes"; run kube32-cli node list'
+    assert "kube32-cli projects" in of_another(["-n", "shop", "status"])
+    for words in ("-nshop rules list", "--context=a mqtt status", "-n list devices", "-nshop rules stop"):
+        assert of_another(words.split()) == ""
+
+
+def test_boards_are_listed_with_and_without_list() -> None:
+    listed = CliRunner().invoke(build, ["boards", "list"])
+    assert "devkit" in listed.stdout and listed.stdout == CliRunner().invoke(build, ["boards"]).stdout
+    assert CliRunner().invoke(build, ["boards", "devkit"]).exit_code == 2
+
+
+def test_each_option_that_takes_a_board_explains_it_in_the_same_words() -> None:
+    options = [
+        each
+        for context in commands()
+        for each in context.command.params
+        if isinstance(each, click.Option) and "BOARD" in (each.metavar or "")
+    ]
+    assert len(options) > 10
+    assert [each.help for each in options if not each.help.endswith(board_help(""))] == []
 
 
 def test_users_are_listed_and_removed_in_the_words_of_kube32_sim() -> None:

@@ -9,10 +9,9 @@ from kube32.client.api import ApiError
 from kube32.client.board import RemoteBoard
 from kube32.console.errors import UserError
 from kube32.contract import text
-from kube32.contract.devices import setting_key
 from kube32.contract.hardware import PARTS
 from kube32.model.objects import Obj, spec_of
-from kube32.operations.board import actions, simulation
+from kube32.operations.board import actions, buttons, simulation
 from kube32.operations.devices import readings_text
 from kube32.testing.device_steps import Click
 from kube32.testing.not_yet import NotYet
@@ -102,9 +101,7 @@ class Inputs:
                 await asyncio.sleep(_CLICK_S)
             return
         spec = spec_of(self._test.devices[click.device])
-        config = {setting_key(key): value for key, value in (spec.get("config") or {}).items()}
-        active, inactive = ("high", "low") if config.get("active") == "high" else ("low", "high")
-        for level in (active, inactive if config.get("pull") == "none" else "open"):
+        for level in buttons.levels_of(self._test.devices[click.device]):
             before = await self._test.until(partial(self._devices.readings, click.device))
             board = self._wiring.board(self._devices.node_of(click.device))
             await actions.drive_pin(board, spec["pins"]["pin"], level)
