@@ -1,4 +1,4 @@
-// The values that workloads keep on this node with k32_state_save (docs/guide/saved-state.md).
+// The values that workloads keep on this node with k32_state_save (docs/guide/storage.md#saved-state).
 #pragma once
 
 #include "kube32/async/signal.hpp"

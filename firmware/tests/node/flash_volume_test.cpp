@@ -342,7 +342,7 @@ TEST_CASE("flash volume: FAT, unknown data and later versions are foreign") {
     CHECK(FlashVolume::probe(image) == FlashVolume::Content::foreign);
 }
 
-// docs/guide/volumes.md states these bounds.
+// docs/guide/storage.md#wear states these bounds.
 TEST_CASE("flash volume: the wear of appended lines is bounded") {
     for (const auto &[stored, most_erases] : {std::pair(size_t(0), 140), {capacity - 17408, 500}}) {
         Disk disk;

@@ -1,4 +1,4 @@
-"""The values that workloads keep on this node (docs/guide/saved-state.md).
+"""The values that workloads keep on this node (docs/guide/storage.md#saved-state).
 
 Each has one file, named after a hash of the workload's path: the line "PATH UID GENERATION", then the value.
 The firmware's kubelet/saved_states.cpp uses the same format.
