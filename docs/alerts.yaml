@@ -1,4 +1,4 @@
-# Alert rules for Prometheus. See docs/guide/monitoring.md.
+# Alert rules for Prometheus. See docs/guide/operations.md#monitoring.
 groups:
   - name: kube32
     rules:
@@ -7,80 +7,80 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value | humanize }} migrations failed in the last 30 minutes"
-          runbook: docs/guide/moves.md#kube32movesfail
+          runbook: docs/guide/operations.md#kube32movesfail
       - alert: Kube32MoveStuck
         expr: min_over_time(kube32_moves_open[5m]) > 0 and increase(kube32_move_freeze_seconds_count[5m]) == 0
         labels: {severity: warning}
         annotations:
           summary: "A migration has been in progress for 5 minutes"
-          runbook: docs/guide/moves.md#kube32movestuck
+          runbook: docs/guide/operations.md#kube32movestuck
       - alert: Kube32RequestsWait
         expr: min_over_time(kube32_requests_waiting[1m]) > 0
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: "Requests are being held for a frozen pod"
-          runbook: docs/guide/moves.md#kube32requestswait
+          runbook: docs/guide/operations.md#kube32requestswait
       - alert: Kube32CheckpointOld
         expr: time() - kube32_pod_checkpoint_timestamp_seconds > 3 * kube32_pod_checkpoint_interval_seconds
         labels: {severity: warning}
         annotations:
           summary: "The state of pod {{ $labels.namespace }}/{{ $labels.pod }} was saved {{ $value | humanizeDuration }} ago"
-          runbook: docs/guide/moves.md#kube32checkpointold
+          runbook: docs/guide/operations.md#kube32checkpointold
       - alert: Kube32CheckpointMissing
         expr: kube32_pod_checkpoint_interval_seconds unless kube32_pod_checkpoint_timestamp_seconds
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: "The state of pod {{ $labels.namespace }}/{{ $labels.pod }} has never been saved"
-          runbook: docs/guide/moves.md#kube32checkpointmissing
+          runbook: docs/guide/operations.md#kube32checkpointmissing
       - alert: Kube32NodeNotReady
         expr: kube32_node_ready == 0
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "Node {{ $labels.node }} is not Ready"
-          runbook: docs/guide/moves.md#kube32nodenotready
+          runbook: docs/guide/operations.md#kube32nodenotready
       - alert: Kube32PodRestarts
         expr: increase(kube32_container_restarts_total[15m]) > 3
         labels: {severity: warning}
         annotations:
           summary: "Pod {{ $labels.namespace }}/{{ $labels.pod }} is restarting repeatedly"
-          runbook: docs/guide/moves.md#kube32podrestarts
+          runbook: docs/guide/operations.md#kube32podrestarts
       - alert: Kube32PodsPending
         expr: sum(kube32_pods{phase="Pending"}) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} pods have not started for 10 minutes"
-          runbook: docs/guide/moves.md#kube32podspending
+          runbook: docs/guide/operations.md#kube32podspending
       - alert: Kube32JournalFailed
         expr: kube32_journal_failed == 1
         labels: {severity: critical}
         annotations:
           summary: "A journal write failed; the API is read-only"
-          runbook: docs/guide/moves.md#kube32journalfailed
+          runbook: docs/guide/operations.md#kube32journalfailed
       - alert: Kube32StoreFull
         expr: kube32_store_bytes / kube32_store_capacity_bytes > 0.9
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "The journal is {{ $value | humanizePercentage }} full"
-          runbook: docs/guide/moves.md#kube32storefull
+          runbook: docs/guide/operations.md#kube32storefull
       - alert: Kube32SnapshotsFull
         expr: kube32_snapshots_bytes / kube32_snapshots_capacity_bytes > 0.9
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "The snapshot pool is over 90% full"
-          runbook: docs/guide/moves.md#kube32snapshotsfull
+          runbook: docs/guide/operations.md#kube32snapshotsfull
       - alert: Kube32ApiErrors
         expr: sum(rate(kube32_api_requests_total{code="500"}[5m])) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "The API server is returning internal errors"
-          runbook: docs/guide/moves.md#kube32apierrors
+          runbook: docs/guide/operations.md#kube32apierrors
   - name: kube32-devices
     rules:
       - alert: Kube32DeviceUnhealthy
@@ -89,11 +89,11 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Device {{ $labels.namespace }}/{{ $labels.device }} has no reading"
-          runbook: docs/guide/monitoring.md#kube32deviceunhealthy
+          runbook: docs/guide/operations.md#kube32deviceunhealthy
       - alert: Kube32RulesStopped
         expr: kube32_rules_up == 0
         for: 2m
         labels: {severity: critical}
         annotations:
           summary: "The rules {{ $labels.namespace }}/{{ $labels.rules }} are not running"
-          runbook: docs/guide/monitoring.md#kube32rulesstopped
+          runbook: docs/guide/operations.md#kube32rulesstopped

@@ -1,5 +1,5 @@
 # What /metrics of the API server says, in the format of Prometheus. A counter ends in _total, a number has its unit in its name.
-# docs/alerts.yaml and docs/guide/moves.md use these names.
+# docs/alerts.yaml and docs/guide/operations.md use these names.
 # Labels whose values come from objects (namespace, pod, node) end with the object.
 
 move_buckets_s:    [0.1, 0.25, 0.5, 1, 2, 4, 8, 15, 30, 60]

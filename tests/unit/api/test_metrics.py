@@ -124,10 +124,10 @@ async def test_moves_are_counted_by_how_they_end(
 
 def test_each_alert_uses_metrics_that_exist_and_has_its_paragraph() -> None:
     rules = yaml.safe_load((ROOT / "docs" / "alerts.yaml").read_text())["groups"][0]["rules"]
-    guide = (ROOT / "docs" / "guide" / "moves.md").read_text()
+    guide = (ROOT / "docs" / "guide" / "operations.md").read_text()
     known = set(METRIC_FAMILIES)
     for rule in rules:
         names = set(re.findall(r"kube32_\w+", rule["expr"]))
         assert names and {re.sub("_(count|sum|bucket)$", "", name) for name in names} <= known
-        assert rule["annotations"]["runbook"] == f"docs/guide/moves.md#{rule['alert'].lower()}"
+        assert rule["annotations"]["runbook"] == f"docs/guide/operations.md#{rule['alert'].lower()}"
         assert f"\n### {rule['alert']}\n" in guide
