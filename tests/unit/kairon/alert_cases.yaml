@@ -15,7 +15,7 @@ tests:
           - exp_labels: {severity: page, namespace: "n", name: lost, phase: NeedsRecovery}
             exp_annotations:
               summary: Migration n/lost needs manual recovery
-              runbook: docs/guide/virtual-machines.md#kaironmigrationneedsrecoverystuck
+              runbook: docs/guide/vm-operations.md#kaironmigrationneedsrecoverystuck
       - {alertname: KaironMigrationStuckInFlight, eval_time: 35m}
       - alertname: KaironMigrationStuckInFlight
         eval_time: 36m
@@ -23,7 +23,7 @@ tests:
           - exp_labels: {severity: warn, namespace: "n", name: slow, phase: Running}
             exp_annotations:
               summary: Migration n/slow has been Running for 36m 0s
-              runbook: docs/guide/virtual-machines.md#kaironmigrationstuckinflight
+              runbook: docs/guide/vm-operations.md#kaironmigrationstuckinflight
   - interval: 1m
     input_series:
       # Two failures, then three more after a restart of the controller.
@@ -37,7 +37,7 @@ tests:
           - exp_labels: {severity: warn}
             exp_annotations:
               summary: 5 migrations have failed within 30 minutes
-              runbook: docs/guide/virtual-machines.md#kaironmigrationfailureratehigh
+              runbook: docs/guide/vm-operations.md#kaironmigrationfailureratehigh
       - {alertname: KaironMigrationFailureRateHigh, eval_time: 80m}
   - interval: 1m
     input_series:
@@ -50,5 +50,5 @@ tests:
           - exp_labels: {severity: info, namespace: "n", name: plain, phase: Running}
             exp_annotations:
               summary: The memory of n/plain is transferred unencrypted
-              runbook: docs/guide/virtual-machines.md#kaironmigrationdataplaneunencrypted
+              runbook: docs/guide/vm-operations.md#kaironmigrationdataplaneunencrypted
       - {alertname: KaironMigrationDataPlaneUnencrypted, eval_time: 3m}
