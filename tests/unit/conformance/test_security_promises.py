@@ -1,7 +1,9 @@
-"""docs/internals/security-tests.md maps every promise of SECURITY.md to tests that exist."""
+"""security_promises.yaml maps every promise of SECURITY.md to tests that exist."""
 
 import re
 from pathlib import Path
+
+import yaml
 
 from kube32.conformance.scenario import all_scenarios
 
@@ -21,25 +23,26 @@ def rows(section):
 
 
 POLICY = sections("SECURITY.md")
-MAPPED = {heading: rows(text) for heading, text in sections("docs/internals/security-tests.md").items()}
+MAPPED = yaml.safe_load(Path(__file__).with_name("security_promises.yaml").read_text())
 
 
 def test_every_quote_is_in_its_section():
     assert set(MAPPED) == set(POLICY) - NO_PROMISES
     for heading, table in MAPPED.items():
-        assert [quote for quote, *_ in table if quote not in " ".join(POLICY[heading].split())] == []
+        assert [quote for quote in table if quote not in " ".join(POLICY[heading].split())] == []
 
 
 def test_every_protection_has_a_row():
-    quotes = [quote for quote, *_ in MAPPED["Threat model"]]
+    quotes = MAPPED["Threat model"]
     sentences = {one for _, protection, _ in rows(POLICY["Threat model"]) for one in protection.split(". ")}
     assert {one for one in sentences - NO_PROMISES if not any(quote in one for quote in quotes)} == set()
 
 
 def test_every_row_names_tests_that_exist():
     known = {one.name for one in all_scenarios()}
-    for quote, *cells in (row for table in MAPPED.values() for row in table):
-        scenarios, tests = (re.findall("`(.+?)`", cell) for cell in cells)
+    for quote, entry in (row for table in MAPPED.values() for row in table.items()):
+        assert set(entry) <= {"scenarios", "tests"}, quote
+        scenarios, tests = entry.get("scenarios", []), entry.get("tests", [])
         assert scenarios or tests, quote
         assert set(scenarios) <= known, quote
         for path, _, name in (test.partition("::") for test in tests):
