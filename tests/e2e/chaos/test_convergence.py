@@ -1,6 +1,6 @@
 """After random faults the cluster becomes right again, and the check notices when it does not.
 
-`make chaos CONTROL_PLANE=simulator` runs the first test as a campaign (docs/internals/campaigns.md).
+`make chaos CONTROL_PLANE=simulator` runs the first test as a campaign (docs/internals/testing.md#campaigns).
 """
 
 import os

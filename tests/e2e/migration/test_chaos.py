@@ -1,7 +1,7 @@
 """Pods keep their state while processes die and hang, connections break and users delete things, in any step of a move.
 
 `make chaos N=1000` makes as many moves, a hundred with each seed; `make chaos SEED=7` repeats one; with BOARD=1 one of
-the nodes has the firmware of the boards (docs/internals/campaigns.md).
+the nodes has the firmware of the boards (docs/internals/testing.md#campaigns).
 """
 
 import os

@@ -82,7 +82,7 @@ def blocks() -> Iterator[str]:
     yield "# Environment variables"
     yield (
         "Internal variables are described in [this page's generator](../../tests/unit/reference/environment.py). "
-        "For the test suite, use the options of its [campaigns](../internals/campaigns.md)."
+        "For the test suite, use the options of its [campaigns](../internals/testing.md#campaigns)."
     )
     yield "## Option defaults"
     yield "An [option on the command line](cli.md) overrides its variable."

@@ -1,6 +1,6 @@
 """Under random faults, every switch does what it was last told, and the API and MQTT show it.
 
-`make chaos-outputs` runs this as a campaign (docs/internals/campaigns.md).
+`make chaos-outputs` runs this as a campaign (docs/internals/testing.md#campaigns).
 """
 
 import os

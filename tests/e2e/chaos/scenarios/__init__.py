@@ -1,1 +1,1 @@
-"""Generated projects on real clusters, judged by their recorded pin changes (docs/internals/campaigns.md)."""
+"""Generated projects on real clusters, judged by their recorded pin changes (docs/internals/testing.md#campaigns)."""

@@ -7,7 +7,7 @@
 5. No command acts late or twice, and what must run still runs.
 6. A limit or block covers the outputs that its author would expect. A deleted Device leaves its outputs off.
 
-`make scenarios` runs this as a campaign (docs/internals/campaigns.md).
+`make scenarios` runs this as a campaign (docs/internals/testing.md#campaigns).
 """
 
 import math
