@@ -4,6 +4,7 @@
 #include "board.hpp"
 
 #include "kube32/platform/heap.hpp"
+#include "kube32/platform/virtual_time.hpp"
 
 #include <unistd.h>
 
@@ -117,6 +118,9 @@ void flush() {
 }
 
 uint64_t monotonic_ns() {
+    if (const VirtualTime *time = virtual_time()) {
+        return time->now_ms() * 1000000;
+    }
     timespec now{};
     clock_gettime(CLOCK_MONOTONIC, &now);
     return static_cast<uint64_t>(now.tv_sec) * 1000000000u + static_cast<uint64_t>(now.tv_nsec);

@@ -1,5 +1,6 @@
 // getaddrinfo on a thread of its own.
 #include "kube32/platform/lookup.hpp"
+#include "kube32/platform/virtual_time.hpp"
 
 #include <netdb.h>
 #include <netinet/in.h>
@@ -29,7 +30,7 @@ void *run_lookup(void *argument) {
 void start_lookup(const std::shared_ptr<Lookup> &lookup) {
     auto *owner = new std::shared_ptr<Lookup>(lookup);
     pthread_t thread;
-    if (pthread_create(&thread, nullptr, run_lookup, owner) == 0) {
+    if (virtual_time() == nullptr && pthread_create(&thread, nullptr, run_lookup, owner) == 0) {
         pthread_detach(thread);
     } else {
         run_lookup(owner);

@@ -6,6 +6,7 @@
 #include "kube32/generated/limits.hpp"
 #include "kube32/platform/heap.hpp"
 #include "kube32/platform/pod_clock.hpp"
+#include "kube32/platform/virtual_time.hpp"
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -208,6 +209,9 @@ bool move_folder(const std::string &path, const std::string &to) {
 }
 
 uint64_t unix_us() {
+    if (const VirtualTime *time = virtual_time()) {
+        return time->unix_ms() * 1000;
+    }
     const uint64_t now = ns_of(CLOCK_REALTIME) / 1000;
     if (now / 1000000 >= limits::wall_clock_min_s) {
         return now;
@@ -216,6 +220,9 @@ uint64_t unix_us() {
 }
 
 uint64_t pod_unix_ms() {
+    if (const VirtualTime *time = virtual_time()) {
+        return time->pod_unix_ms();
+    }
     static const char *const offset_path = std::getenv("KUBE32_POD_CLOCK");
     auto now_ms = int64_t(unix_us() / 1000);
     if (const int file = offset_path == nullptr ? -1 : open(offset_path, O_RDONLY | O_CLOEXEC); file >= 0) {
@@ -231,6 +238,9 @@ void set_clock(uint64_t unix_s) {
 }
 
 uint64_t boot_ms() {
+    if (const VirtualTime *time = virtual_time()) {
+        return time->now_ms();
+    }
 #ifdef CLOCK_BOOTTIME
     return ns_of(CLOCK_BOOTTIME) / 1000000;
 #else

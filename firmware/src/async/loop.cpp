@@ -3,6 +3,7 @@
 
 #include "kube32/async/virtual_sockets.hpp"
 #include "kube32/platform/files.hpp"
+#include "kube32/platform/virtual_time.hpp"
 
 #include <arpa/inet.h>
 #include <fcntl.h>
@@ -174,7 +175,10 @@ void Loop::turn() {
             ready_.add(waiter);
         }
     });
-    const int found = poll(polled.data(), nfds_t(polled.size()), std::min(wait_ms(), int(service_ms)));
+    const int most_ms = std::min(wait_ms(), int(service_ms));
+    platform::VirtualTime *const time = platform::virtual_time();
+    const int found =
+        time != nullptr ? time->wait(polled, most_ms) : poll(polled.data(), nfds_t(polled.size()), most_ms);
     if (found < 0 && errno != EINTR) { // lwIP tells of none when one is stale: each finds out about its own
         ready_.take_all(sockets_);
     }

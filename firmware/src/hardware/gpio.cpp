@@ -2,6 +2,7 @@
 #include "gpio.hpp"
 
 #include "kube32/platform/system.hpp"
+#include "kube32/platform/virtual_time.hpp"
 
 namespace kube32::hardware {
 
@@ -111,6 +112,9 @@ int32_t Gpio::set_timeout(uint32_t pin, bool level, uint32_t ms) {
     keep_level(pin, timeouts_.cancel(pin));
     if (ms != 0) {
         timeouts_.start(pin, level, platform::boot_ms() + ms);
+        if (platform::VirtualTime *time = platform::virtual_time()) {
+            time->set_alarm(pin, ms, [this, pin] { timeouts_.expire(*pins_, pin); });
+        }
     }
     return 0;
 }

@@ -25,13 +25,19 @@ std::optional<bool> Timeouts::take(uint32_t pin, uint32_t wanted) {
 
 void Timeouts::enforce(Pins &pins, uint64_t now_ms) {
     for (uint32_t pin = 0; pin < pin_count; pin++) {
-        uint32_t state = states_[pin];
+        const uint32_t state = states_[pin];
         const bool is_due =
             (state & phase) == pending && int32_t(uint32_t(now_ms) - (state & ~low_bits)) >= 0;
-        if (is_due && states_[pin].compare_exchange_strong(state, forcing)) {
-            pins.force(pin, (state & high) != 0);
-            states_[pin] = expired | (state & high);
+        if (is_due) {
+            force(pins, pin, state);
         }
+    }
+}
+
+void Timeouts::force(Pins &pins, uint32_t pin, uint32_t state) {
+    if (states_[pin].compare_exchange_strong(state, forcing)) {
+        pins.force(pin, (state & high) != 0);
+        states_[pin] = expired | (state & high);
     }
 }
 

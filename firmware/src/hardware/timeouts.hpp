@@ -21,6 +21,12 @@ class Timeouts {
     // --- the other task
 
     void enforce(Pins &pins, uint64_t now_ms);
+    // For virtual time, which has no other task and meets each deadline exactly.
+    void expire(Pins &pins, uint32_t pin) {
+        if (const uint32_t state = states_[pin]; (state & phase) == pending) {
+            force(pins, pin, state);
+        }
+    }
 
   private:
     // A pin's state is one word, because a chip has no lock-free 64-bit atomics. Its low bits are
@@ -28,6 +34,7 @@ class Timeouts {
     static constexpr uint32_t pending = 1, expired = 2, forcing = 3, phase = 3, high = 4, low_bits = 7;
 
     std::optional<bool> take(uint32_t pin, uint32_t wanted);
+    void force(Pins &pins, uint32_t pin, uint32_t state);
 
     std::array<std::atomic<uint32_t>, pin_count> states_{};
 };

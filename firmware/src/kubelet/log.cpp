@@ -9,6 +9,7 @@
 #include "kube32/generated/names.hpp"
 #include "kube32/json/writer.hpp"
 #include "kube32/platform/system.hpp"
+#include "kube32/platform/virtual_time.hpp"
 
 #include <algorithm>
 #include <array>
@@ -111,6 +112,9 @@ void Log::drop_oldest() {
 void Log::add(std::string_view text, uint64_t unix_us) {
     text = text.substr(0, limits::pod_log_line_bytes);
     const size_t bytes = text.size() + line_overhead;
+    if (platform::VirtualTime *time = platform::virtual_time()) {
+        time->note_log(bytes);
+    }
     while (bytes_ + bytes > limits::pod_log_ring_bytes && !lines_.empty()) {
         drop_oldest();
     }

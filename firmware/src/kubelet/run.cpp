@@ -15,6 +15,7 @@
 #include "kube32/platform/files.hpp"
 #include "kube32/platform/pod_clock.hpp"
 #include "kube32/platform/system.hpp"
+#include "kube32/platform/virtual_time.hpp"
 
 #include <algorithm>
 
@@ -96,14 +97,23 @@ uint64_t Run::now_us() const {
 }
 
 uint64_t Run::time_us() {
+    if (platform::VirtualTime *time = platform::virtual_time()) {
+        time->note_clock_read(this);
+    }
     return is_frozen() ? frozen_time_us_ : uint64_t(int64_t(now_us()) + clock_offset_us_);
 }
 
 uint64_t Run::unix_ms() {
+    if (platform::VirtualTime *time = platform::virtual_time()) {
+        time->note_clock_read(this);
+    }
     return platform::pod_unix_ms();
 }
 
 uint32_t Run::random() {
+    if (platform::VirtualTime *time = platform::virtual_time()) {
+        return time->random();
+    }
     uint32_t number = 0;
     platform::random({reinterpret_cast<uint8_t *>(&number), sizeof number});
     return number;
@@ -159,6 +169,9 @@ Trap Run::poll() {
     const uint64_t here = now_us() - slice_began_us_;
     if (settings_.budget_ms != 0 && entry_point().empty() && used_us_ + here > settings_.budget_ms * 1000) {
         return Trap::deadline;
+    }
+    if (platform::VirtualTime *time = platform::virtual_time(); time != nullptr && time->must_yield(this)) {
+        return Trap::paused;
     }
     return here > slice_us ? Trap::paused : Trap::none;
 }
@@ -420,6 +433,9 @@ bool Run::is_idle() const {
 // Goes on with a call until it ends.
 async::Task<Run::Progress> Run::finish(Progress progress) {
     used_us_ = 0;
+    if (platform::VirtualTime *time = platform::virtual_time(); time != nullptr && !time->admits_call()) {
+        time->fail(platform::VirtualTime::Fault::calls, (*settings_.object)->name());
+    }
     while (true) {
         const uint64_t here = now_us() - slice_began_us_;
         used_us_ += here;
@@ -493,6 +509,13 @@ async::Task<void> Run::serve_one(std::optional<Exit> &exit) {
 
 // Up to the first request. An entry point runs to its end here. `exit` is set if the run has ended.
 async::Task<void> Run::begin(std::optional<Exit> &exit) {
+    if constexpr (platform::has_virtual_time) {
+        const platform::VirtualTime *time = platform::virtual_time();
+        for (bool waits = time != nullptr; waits; waits = time->holds_pods() && !stopping_) {
+            co_await loop_.sleep(limits::virtual_start_step_ms -
+                                 loop_.now_ms() % limits::virtual_start_step_ms);
+        }
+    }
     while (!is_allowed() && !stopping_) { // not for the next tick: the pod has none yet
         stir_.clear();
         co_await stir_.wait();

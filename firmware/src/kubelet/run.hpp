@@ -18,6 +18,7 @@
 #include "kube32/client/api.hpp"
 #include "kube32/formats/k32s.hpp"
 #include "kube32/hardware/fwd.hpp"
+#include "kube32/platform/virtual_time.hpp"
 #include "kube32/wasm/pod.hpp"
 #include "kube32/wasm/state.hpp"
 
@@ -207,6 +208,9 @@ class Run final : public wasm::PodServices, public wasm::Carried {
     std::optional<wasm::JoinedString> variable(uint32_t index) override;
     bool has(abi::Grant grant) override { return settings_.grants >> unsigned(grant) & 1; }
     int32_t publish(std::string_view topic, Bytes payload) override {
+        if (platform::VirtualTime *time = platform::virtual_time()) {
+            time->note_event(publisher_->space(), topic, payload);
+        }
         const int32_t error = publisher_->publish(topic, payload);
         return error != 0 ? error : node_.subscribers(publisher_->space(), topic);
     }

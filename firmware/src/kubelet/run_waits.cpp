@@ -11,6 +11,7 @@
 #include "kube32/generated/messages_hardware.hpp"
 #include "kube32/hardware/board.hpp"
 #include "kube32/hardware/signal_calls.hpp"
+#include "kube32/platform/virtual_time.hpp"
 #include "kube32/proxy/url.hpp"
 
 #include <algorithm>
@@ -46,6 +47,14 @@ std::string_view cause_of(int32_t error) {
 
 // Waits for what a paused call wishes. False when the call is to be ended.
 async::Task<bool> Run::wait_for(const Wish &wish, Outcome &outcome, std::string &body) {
+    if constexpr (platform::has_virtual_time) {
+        platform::VirtualTime *time = platform::virtual_time();
+        if (wish.kind == Wish::Kind::turn && time != nullptr &&
+            time->charges_busy_wait(this, (*settings_.object)->name())) {
+            co_await loop_.sleep(1);
+            co_return !interrupted_;
+        }
+    }
     if (wish.kind == Wish::Kind::turn) {
         turns_++;
         co_await loop_.turn_of_others();

@@ -3,6 +3,7 @@
 
 #include "kube32/net/serial_link.hpp"
 #include "kube32/platform/send_queue.hpp"
+#include "kube32/platform/virtual_time.hpp"
 
 #include <sys/socket.h>
 
@@ -14,6 +15,7 @@ ssize_t socket_receive(int socket, MutableBytes into) {
 }
 
 ssize_t socket_send(int socket, Bytes data) {
+    platform::note_traffic();
     return async::is_virtual(socket) ? SerialLink::current()->sockets().send(socket, data)
                                      : send(socket, data.data(), data.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
 }

@@ -10,6 +10,7 @@
 #include "kube32/generated/messages_links.hpp"
 #include "kube32/net/resolver.hpp"
 #include "kube32/net/serial_link.hpp"
+#include "kube32/platform/virtual_time.hpp"
 
 #include <arpa/inet.h>
 #include <fcntl.h>
@@ -130,6 +131,7 @@ Socket::~Socket() {
     if (async::is_virtual(number_)) {
         link_sockets().close(number_);
     } else if (number_ >= 0) {
+        platform::note_traffic();
         ::close(number_);
     }
 }
@@ -280,6 +282,7 @@ async::Task<Result<Socket>> connect_over_tcp(async::Loop &loop, std::string host
         co_return not_connected(host, port, errno);
     }
     prepare(made.number());
+    platform::note_traffic();
     if (::connect(made.number(), reinterpret_cast<const sockaddr *>(&address), sizeof address) != 0) {
         if (errno != EINPROGRESS) {
             co_return not_connected(host, port, errno);

@@ -68,7 +68,7 @@ def run_test(
             raise UserError("test creates its own cluster: omit --kubeconfig, --context and --namespace")
         if board and control_plane:
             raise UserError("give either --board or --control-plane")
-        work = prepare(folder, board, control_plane, timeout, results, target.findings)
+        work = prepare(folder, board, control_plane, timeout, results, target.findings, junit)
         return asyncio.run(until_signal(work))
 
     error = "the run was interrupted"

@@ -9,6 +9,18 @@ PROFILES: tuple[str, ...]
 class Constants(Mapping[str, int]):
     """Numbers that are the same on every node."""
 
+    virtual_start_step_ms: Final[int]
+    """1000: in virtual time, a container starts or resumes at the next multiple of this"""
+    virtual_busy_reads: Final[int]
+    """200: in virtual time, a pod that reads the clock this often without waiting sleeps for 1 ms"""
+    virtual_busy_wait_ms: Final[int]
+    """2000: in virtual time, a busy wait that lasts longer fails the test"""
+    virtual_stuck_cpu_ms: Final[int]
+    """10000: in virtual time, a pod that uses this much of the computer's CPU time without waiting fails the test"""
+    virtual_stuck_calls: Final[int]
+    """100000: in virtual time, so many calls of pods at one instant fail the test"""
+    virtual_log_bytes: Final[int]
+    """1024: in virtual time, a test reads the logs each time that a node's pods have written this much"""
     board_silence_ms: Final[int]
     """60000: a board whose control plane has not answered for this long restarts its network driver, and finally itself if the network stays down"""
     board_driver_restarts: Final[int]
@@ -622,6 +634,12 @@ class Limits(Constants):
     def replace(
         self,
         *,
+        virtual_start_step_ms: int = ...,
+        virtual_busy_reads: int = ...,
+        virtual_busy_wait_ms: int = ...,
+        virtual_stuck_cpu_ms: int = ...,
+        virtual_stuck_calls: int = ...,
+        virtual_log_bytes: int = ...,
         board_silence_ms: int = ...,
         board_driver_restarts: int = ...,
         board_recheck_ms: int = ...,

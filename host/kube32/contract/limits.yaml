@@ -6,6 +6,14 @@ profiles: [laptop, sim, board-psram, board]
 
 # The same on every node: what an object may say, and what nodes expect of each other. Python reads CONSTANTS.name anywhere.
 constants:
+  # --- Virtual time in tests ---
+  virtual_start_step_ms:      {value: 1000, note: "in virtual time, a container starts or resumes at the next multiple of this"}
+  virtual_busy_reads:         {value: 200, note: "in virtual time, a pod that reads the clock this often without waiting sleeps for 1 ms"}
+  virtual_busy_wait_ms:       {value: 2000, note: "in virtual time, a busy wait that lasts longer fails the test"}
+  virtual_stuck_cpu_ms:       {value: 10000, note: "in virtual time, a pod that uses this much of the computer's CPU time without waiting fails the test"}
+  virtual_stuck_calls:        {value: 100000, note: "in virtual time, so many calls of pods at one instant fail the test"}
+  virtual_log_bytes:          {value: 1024, note: "in virtual time, a test reads the logs each time that a node's pods have written this much"}
+
   # --- Clocks and certificates ---
   board_silence_ms:           {value: 60000, note: "a board whose control plane has not answered for this long restarts its network driver, and finally itself if the network stays down"}
   board_driver_restarts:      {value: 5, note: "restarts of the driver before that of the board"}

@@ -100,7 +100,7 @@ test:
               maxProperties: 1
               fields:
                 text: {<<: *text, doc: Text on the screen.}
-                pin: {type: string, doc: "A level, such as 2=high."}
+                pin: {type: string, doc: "A level or a duty, such as 2=high or 4=27%."}
                 led: {<<: *text, doc: "The color of the board's LED, such as ff0000."}
                 strip: {<<: *text, doc: The colors of an LED strip.}
                 spi: {<<: *text, doc: Bytes that were sent over SPI.}
@@ -128,6 +128,16 @@ test:
               required: [pin]
               fields: {pin: *pin, count: *whole, width: *duration, every: *duration, level: *level, wait: *flag}
             sleep: {<<: *duration, doc: "Waits for a time, such as 2s."}
+            advance: {type: string, doc: "Lets virtual time pass, such as 40m or 2d."}
+            stays:
+              doc: Lets virtual time pass, and checks that a condition holds at every moment.
+              required: [for]
+              minProperties: 2
+              maxProperties: 2
+              fields:
+                reading: {type: string, doc: "A comparison, such as pump.on == false."}
+                pin: {type: string, doc: "A level or a duty, such as 2=high or 4=27%."}
+                for: {type: string, doc: "A duration, such as 6h."}
             clock: {type: string, doc: "Sets the clock, as in 2027-06-02 05:59:58, or unset."}
             mock:
               doc: Responds in place of an outside host.

@@ -189,11 +189,16 @@ class Board:
     def _record(self, number: int) -> None:
         """Time limits that have passed come first, so that a history that a kill ends has no gap."""
         if self._history:
-            now_us = self.now_us
-            for pin in self.pins.values():
-                if pin.timeout:
-                    pin.advance(now_us)
+            now_us = self.apply_timeouts()
             self._history.record(now_us, number, self.pins[number].duty)
+
+    def apply_timeouts(self) -> int:
+        """Ends the time limits that have passed. Returns the time."""
+        now_us = self.now_us
+        for pin in self.pins.values():
+            if pin.timeout:
+                pin.advance(now_us)
+        return now_us
 
     def note_change(self) -> None:
         """Wakes those who wait for a change."""
@@ -204,7 +209,7 @@ class Board:
     @property
     def now_us(self) -> int:
         """The time for pulses."""
-        return int(1e6 * self.clock())
+        return round(1e6 * self.clock())
 
     def owners(self, device: str) -> list[str]:
         """The pods that share a device."""

@@ -5,6 +5,9 @@ def main() -> None:
     """Entry point of the script kube32-sim."""
     try:
         # In here, since on a busy machine it takes seconds, and Ctrl-C then is to end quietly too.
+        from kube32.system import virtual_time
+
+        virtual_time.prepare()
         from kube32.client.quick_import import collect_seldom
 
         collect_seldom()

@@ -9,6 +9,7 @@ from kube32.contract import NAMES, Limits, limits_for
 from kube32.hardware import history
 from kube32.kubelet.node.status import NodeOptions
 from kube32.sim.options import Seat, SimOptions, pairs, quantity
+from kube32.system import virtual_time
 
 _STORAGE_CAPABILITY = "SD"
 Offer = tuple[Seat, NodeOptions]
@@ -29,6 +30,8 @@ def offers_of(options: SimOptions) -> list[Offer]:
             board.flash_storage_bytes = options.node.flash_storage_bytes or 0
             if file := os.environ.get(history.VARIABLE):
                 board.keep_history(history.PinHistory(Path(file), offers[0][0].name, board.now_us))
+            if virtual_time.current:
+                virtual_time.current.before_reports.append(board.apply_timeouts)
         if options.profile == "laptop":  # any other profile is the user's choice of limits
             use_real_limits(offers[0][1], is_worker=options.worker)
     return offers

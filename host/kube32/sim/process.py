@@ -18,7 +18,7 @@ import orjson
 from kube32.console.errors import UserError
 from kube32.console.terminal import escape_output
 from kube32.sim.options import prepare_data_dir
-from kube32.system import files, loop
+from kube32.system import files, loop, virtual_time
 from kube32.system.disk import is_full, write_atomic
 from kube32.system.processes import allow_many_connections, keep_heap_small
 
@@ -202,4 +202,26 @@ def run_process(main: Callable[[], Coroutine[Any, Any, None]]) -> None:
     speak_patiently()
     keep_heap_small()
     allow_many_connections()
-    loop.run(main(), uvloop=True)
+    if address := os.environ.get(virtual_time.VARIABLE):
+        _run_in_virtual_time(address, main)
+    else:
+        loop.run(main(), uvloop=True)
+
+
+def _run_in_virtual_time(address: str, main: Callable[[], Coroutine[Any, Any, None]]) -> None:
+    from kube32.contract import CONSTANTS
+    from kube32.system.virtual_time import node, threads
+
+    rules = threads.Rules(
+        CONSTANTS.virtual_start_step_ms,
+        CONSTANTS.virtual_busy_reads,
+        CONSTANTS.virtual_busy_wait_ms,
+        CONSTANTS.virtual_stuck_cpu_ms,
+        CONSTANTS.virtual_stuck_calls,
+        CONSTANTS.virtual_log_bytes,
+    )
+    try:
+        clock = node.join(address, rules)
+    except OSError, ValueError:
+        raise UserError(f"{virtual_time.VARIABLE} names no running test") from None
+    node.run(clock, main())

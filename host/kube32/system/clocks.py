@@ -7,6 +7,8 @@ from collections.abc import Callable
 from datetime import UTC, datetime, timedelta
 from functools import partial
 
+from kube32.system import virtual_time
+
 if sys.platform == "win32":
     from kube32.system import _windows
 
@@ -15,6 +17,8 @@ _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 
 def boot_seconds() -> float:
     """Seconds on a clock that keeps running while the machine sleeps."""
+    if virtual_time.current:
+        return time.monotonic()
     if sys.platform == "win32":
         return _windows.uptime_ms() / 1000
     elif sys.platform == "linux":

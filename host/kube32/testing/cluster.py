@@ -6,7 +6,6 @@ import ssl
 import time
 from dataclasses import asdict
 from datetime import tzinfo
-from types import TracebackType
 from typing import Self
 
 import orjson
@@ -18,6 +17,7 @@ from kube32.system import files, processes
 from kube32.system.disk import write_atomic
 from kube32.testing import mock_server
 from kube32.testing.temporary import Temporary
+from kube32.testing.timing.real import RealTime
 from kube32.testing.world import Clock, Mock
 
 NAME = "test"
@@ -29,10 +29,10 @@ class TemporaryCluster(Temporary):
 
     def __init__(self, *options: str) -> None:
         super().__init__("test", NAME, ["--no-ingress", *options])
+        self.time = RealTime()
         self._names = [NAME]
         self._offset_s = 0.0
         self._mocks: list[Mock] = []
-        self._mock_server: asyncio.Server | None = None
 
     async def __aenter__(self) -> Self:
         await super().__aenter__()
@@ -40,13 +40,6 @@ class TemporaryCluster(Temporary):
         self._environment["KUBE32_POD_CLOCK"] = str(self._clock_file)
         self._environment["KUBE32_MOCKS"] = str(self._mocks_file)
         return self
-
-    async def __aexit__(
-        self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
-    ) -> None:
-        if self._mock_server:
-            self._mock_server.close()
-        await super().__aexit__(kind, error, trace)
 
     async def add_worker(self, server: str, token: str, *options: str, name: str = WORKER) -> None:
         """Adds a simulator node as a process that outlives the control plane's. Raises UserError.
@@ -60,10 +53,16 @@ class TemporaryCluster(Temporary):
 
     def set_clock(self, clock: Clock, zone: tzinfo) -> None:
         """Shifts the wall clock of all pods, also across restarts."""
-        now_s = time.time()
+        now_s = self._default_date_s()
         unix_s = clock.unix_s(now_s + self._offset_s, zone)
         self._offset_s = unix_s - now_s if unix_s else self._offset_s
-        write_atomic(self._clock_file, b"%d" % round(1000 * (unix_s - now_s)), durable=False)
+        self._shift_date(round(1000 * (unix_s - now_s)))
+
+    def _default_date_s(self) -> float:
+        return time.time()
+
+    def _shift_date(self, shift_ms: int) -> None:
+        write_atomic(self._clock_file, b"%d" % shift_ms, durable=False)
 
     def add_mock(self, mock: Mock) -> None:
         """Has the nodes respond in place of an outside host (kube32.egress.mocks)."""
@@ -79,10 +78,11 @@ class TemporaryCluster(Temporary):
         """The requests that mocked hosts have received, in order."""
         return mock_log.read(self._mocks_file)
 
-    async def serve_mocks(self) -> None:
-        """For a control plane that is a board's firmware. Call it before `start`."""
-        self._mock_server = await mock_server.start(self._mocks_file)
-        self._environment[mock_server.VARIABLE] = str(self._mock_server.sockets[0].getsockname()[1])
+    async def serve_mocks(self) -> asyncio.Server:
+        """For a control plane that is a board's firmware. Call it before `start`, and close the server."""
+        server = await mock_server.start(self._mocks_file)
+        self._environment[mock_server.VARIABLE] = str(server.sockets[0].getsockname()[1])
+        return server
 
     def forbid_unmocked(self) -> None:
         """Has the nodes refuse calls of outside hosts that have no mock."""
@@ -113,15 +113,32 @@ class TemporaryCluster(Temporary):
             await asyncio.to_thread(self._kill)
         else:
             for name in reversed(self._names):
-                await self._run("stop", name)
+                await self._stop(name)
         for name in self._names:
             await self._run("start", name)
 
+    async def _stop(self, name: str) -> None:
+        await self._run("stop", name)
+
     def _kill(self, name: str = "*") -> None:
-        for ready in list(self._folder.glob(f"{name}/ready.json")):
+        for node, pid in self._running(name).items():
+            self._signal(pid, processes.KILL)
+            self._wait_for_exit(node)
+
+    def _running(self, name: str = "*") -> dict[str, int]:
+        """The process ID of each node that matches and runs."""
+        found = {}
+        for ready in sorted(self._folder.glob(f"{name}/ready.json")):
             with (ready.parent / "lock").open("rb") as lock:
                 try:
                     files.lock(lock.fileno(), shared=True)
                 except BlockingIOError:  # the node runs, so its process ID is current
-                    processes.send_signal(orjson.loads(ready.read_bytes())["pid"], processes.KILL)
-                    files.lock(lock.fileno(), shared=True, wait=True)
+                    found[ready.parent.name] = orjson.loads(ready.read_bytes())["pid"]
+        return found
+
+    def _signal(self, pid: int, number: int) -> None:
+        processes.send_signal(pid, number)
+
+    def _wait_for_exit(self, node: str) -> None:
+        with (self._folder / node / "lock").open("rb") as lock:
+            files.lock(lock.fileno(), shared=True, wait=True)

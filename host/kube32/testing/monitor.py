@@ -4,8 +4,7 @@ It runs between the test's own requests, never beside them, because a small boar
 """
 
 import asyncio
-import time
-from collections.abc import Collection
+from collections.abc import Callable, Collection
 from contextlib import suppress
 from http import HTTPStatus
 
@@ -24,10 +23,20 @@ _INTERVAL_S = 1
 _STATUS_DELAY_S = 2  # from a fatal traceback in the log to the exit in the pod's status
 
 
-class Monitor:
-    """Of the pods that are named in `built_in`, which run none of the project's code, it reads only the state."""
+def _now_s() -> float:
+    return asyncio.get_running_loop().time()
 
-    def __init__(self, cluster: Cluster, bypass: Bypass, built_in: Collection[str]) -> None:
+
+class Monitor:
+    """Of the pods that are named in `built_in`, which run none of the project's code, it reads only the state.
+
+    `unix_s` is the nodes' clock.
+    """
+
+    def __init__(
+        self, cluster: Cluster, bypass: Bypass, built_in: Collection[str], unix_s: Callable[[], float]
+    ) -> None:
+        self._unix_s = unix_s
         self.incidents = Incidents()
         self._cluster = cluster
         self._bypass = bypass
@@ -48,26 +57,26 @@ class Monitor:
         """A node that cannot be reached is left to the next poll."""
         with suppress(*FAILURES):
             await self._read()
-        self._due_s = time.monotonic() + _INTERVAL_S
+        self._due_s = _now_s() + _INTERVAL_S
 
     async def poll_if_due(self) -> None:
         """Keeps up with a board's short log during a long step."""
-        if time.monotonic() >= self._due_s:
+        if _now_s() >= self._due_s:
             await self.poll()
 
     async def sleep(self, seconds: float) -> None:
         """Polls meanwhile, except near the end, so that the next step starts on time."""
-        end_s = time.monotonic() + seconds
-        while end_s - time.monotonic() > 2 * _INTERVAL_S:
+        end_s = _now_s() + seconds
+        while end_s - _now_s() > 2 * _INTERVAL_S:
             await asyncio.sleep(_INTERVAL_S)
             await self.poll()
-        await asyncio.sleep(end_s - time.monotonic())
+        await asyncio.sleep(end_s - _now_s())
 
     async def settle(self) -> None:
         """Polls before the nodes stop, and learns whether a recent exception was fatal. Raises one of FAILURES."""
         await self._read()
         times = [one.unix_s for one in self.incidents.unexpected() if not one.is_exit]
-        if (delay_s := max(times, default=0) + _STATUS_DELAY_S - time.time()) > 0:
+        if (delay_s := max(times, default=0) + _STATUS_DELAY_S - self._unix_s()) > 0:
             await asyncio.sleep(min(delay_s, _STATUS_DELAY_S))
             await self._read()
 

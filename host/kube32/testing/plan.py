@@ -23,11 +23,21 @@ from kube32.operations.board import actions
 from kube32.operations.board.inputs import BOOLEANS
 from kube32.project import secrets as project_secrets
 from kube32.project.source import Project
-from kube32.testing import device_steps, mock_calls, peers, screenshots, signals, socket_steps, world
+from kube32.testing import (
+    device_steps,
+    mock_calls,
+    peers,
+    screenshots,
+    signals,
+    socket_steps,
+    time_steps,
+    world,
+)
 from kube32.testing import neighbors as testing_neighbors
 from kube32.testing.device_steps import Click, Expect, Operate
 from kube32.testing.mock_calls import ExpectedCall
 from kube32.testing.socket_steps import PeerScript, PeerUse, Send
+from kube32.testing.time_steps import Advance
 from kube32.testing.world import Clock, Mock
 
 FILE = "test.yaml"
@@ -117,6 +127,7 @@ Action = (
     | Screenshot
     | Disruption
     | Sleep
+    | Advance
     | Click
     | Operate
     | Expect
@@ -163,6 +174,10 @@ class Plan:
     """FAIL or CALL, for a call of a host without a mock."""
     neighbors: tuple[testing_neighbors.Neighbor, ...] = ()
 
+    @property
+    def has_virtual_time(self) -> bool:
+        return self.first(lambda action: isinstance(action, Advance)) is not None
+
     def first(self, matches: Callable[[Action], bool]) -> Step | None:
         """The first step, also of `setup`, whose action matches."""
         return next((step for step in (*self.setup, *self.steps) if matches(step.action)), None)
@@ -186,7 +201,7 @@ def _plan(root: yaml.Node, text: str, file: Path, hardware: str, errors: Errors)
     given = fields.mapping(root, file.name, _FIELDS, errors=errors)
     if "steps" not in given:
         raise error_at(root, 'the field "steps" is missing')
-    return Plan(
+    plan = Plan(
         fields.text(given["hardware"], "hardware") if "hardware" in given else hardware,
         fields.number(given["timeout"], "timeout", 0.1, 3600) if "timeout" in given else 30,
         _steps(given["setup"], "setup", file, errors) if "setup" in given else [],
@@ -197,6 +212,12 @@ def _plan(root: yaml.Node, text: str, file: Path, hardware: str, errors: Errors)
         fields.choice(given["unmocked"], "unmocked", (FAIL, CALL)) if "unmocked" in given else FAIL,
         testing_neighbors.read(given["projects"], file) if "projects" in given else (),
     )
+    if plan.has_virtual_time and plan.unmocked == CALL:
+        raise error_at(
+            given["unmocked"],
+            "a real host does not follow the clock of advance and stays; mock it, or use sleep and wait instead",
+        )
+    return plan
 
 
 def _own_secrets(node: yaml.Node, text: str) -> dict[str, str] | None:
@@ -460,6 +481,8 @@ _READERS: dict[str, Callable[[yaml.Node, Path], tuple[str, Action]]] = {
     "device": device_steps.read_operate,
     "pulse": _pulse,
     "sleep": _sleep,
+    "advance": time_steps.read_advance,
+    "stays": time_steps.read_stays,
     "clock": world.read_clock,
     "mock": world.read_mock,
     "peer": socket_steps.read_peer,

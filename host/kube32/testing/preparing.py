@@ -12,6 +12,7 @@ from kube32.operations.source_lines import SourceLines
 from kube32.project.build import build_stripped
 from kube32.project.source import Project
 from kube32.testing import plan, run
+from kube32.testing.history import waveforms
 
 
 def prepare(
@@ -21,6 +22,7 @@ def prepare(
     timeout_s: float | None,
     results: list[Result],
     findings: Findings,
+    junit: Path | None = None,
 ) -> Awaitable[None]:
     """Returns the run, which adds to `results` and `findings`. At most one of the two boards is given.
 
@@ -44,11 +46,12 @@ def prepare(
             if not (each.has_only_devices or each.is_python):
                 lines.add(*build_stripped(each))
         for side in run.SIDES:
-            for stale in (output / side).glob("*.png"):
-                stale.unlink()
+            histories = waveforms.files_of(waveforms.stem_for(side, output, junit))
+            for stale in (*(output / side).glob("*.png"), *histories):
+                stale.unlink(missing_ok=True)
     except OSError as error:
         raise UserError(f"{error.filename}: {error.strerror}") from None
-    return run.Run(steps, folder, output, lines, results, findings).everywhere(
+    return run.Run(steps, folder, output, lines, results, findings, junit).everywhere(
         chosen, hardware, bool(control_plane)
     )
 

@@ -4,7 +4,7 @@ import asyncio
 import textwrap
 import time
 from collections.abc import Awaitable
-from contextlib import suppress
+from contextlib import closing, nullcontext, suppress
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
@@ -24,9 +24,14 @@ from kube32.operations.source_lines import SourceLines
 from kube32.project.wanted import Wanted
 from kube32.testing import outside, screenshots
 from kube32.testing.cluster import NAME, WORKER, TemporaryCluster
-from kube32.testing.plan import FAIL, START, STOP, Disruption, Input, Plan, Wait
+from kube32.testing.history import waveforms
+from kube32.testing.history.comparison import first_difference
+from kube32.testing.history.pins import PinHistory
+from kube32.testing.plan import FAIL, START, STOP, Disruption, Input, Plan, Step, Wait
 from kube32.testing.steps.runner import Observation, Steps
 from kube32.testing.subject import Subject, _neighbor_nodes, read, subject_of
+from kube32.testing.timing.meeting import Meeting
+from kube32.testing.virtual_cluster import VirtualCluster
 
 SIDES = ("simulator", "firmware")
 _FAILURES = (UserError, ApiError, TransportError, TimeoutError)
@@ -54,10 +59,12 @@ class Run:
     lines: SourceLines
     results: list[Result]
     findings: Findings = field(default_factory=Findings)
+    junit: Path | None = None
     _projects: list[Wanted] = field(default_factory=list)
     _pins: list[str] = field(default_factory=list)
     """The options that give a simulated node the project's board."""
     _seen: dict[str, dict[int, Observation]] = field(default_factory=dict)
+    _histories: dict[str, PinHistory] = field(default_factory=dict)
     _reported_hosts: set[tuple[str, str]] = field(default_factory=set)
 
     async def everywhere(self, board: str, hardware: str, is_alone: bool = False) -> None:
@@ -88,21 +95,31 @@ class Run:
             )
         elif board:
             sides.append(_Side("firmware", ["--board", board], ""))
+        meeting = Meeting(len(sides))
         try:
             async with asyncio.TaskGroup() as group:
                 for side in sides:
-                    group.create_task(self._on(side))
+                    group.create_task(self._on(side, meeting))
         except ExceptionGroup as errors:
             raise errors.exceptions[0] from None
         if board:
             self._compare()
+        if len(self._histories) == len(SIDES):
+            self._compare_pins()
 
-    async def _on(self, side: _Side) -> None:
-        async with TemporaryCluster(*side.options) as nodes:
-            if self.plan.unmocked == FAIL:
-                nodes.forbid_unmocked()
-            if side.needs_mock_server:
-                await nodes.serve_mocks()
+    async def _on(self, side: _Side, meeting: Meeting) -> None:
+        is_virtual = self.plan.has_virtual_time
+        nodes = VirtualCluster(meeting, *side.options) if is_virtual else TemporaryCluster(*side.options)
+        async with nodes:
+            await nodes.time.run(lambda: self._start(nodes, side))
+            if isinstance(nodes, VirtualCluster):
+                history = self._histories[side.name] = nodes.history()
+                waveforms.save(history, waveforms.stem_for(side.name, self.output, self.junit))
+
+    async def _start(self, nodes: TemporaryCluster, side: _Side) -> None:
+        if self.plan.unmocked == FAIL:
+            nodes.forbid_unmocked()
+        with closing(await nodes.serve_mocks()) if side.needs_mock_server else nullcontext():
             await nodes.start()
             await connected(
                 replace(nodes.target, findings=self.findings), lambda cluster: self._in(cluster, nodes, side)
@@ -147,13 +164,14 @@ class Run:
         )
         by_device = subject.devices.keys() - PARTS.keys()
         try:
-            # A test that plugs parts itself may rely on their absence before that.
-            if not subject.has_code and not self.plan.first(
-                lambda action: isinstance(action, Input) and action.plugs and action.part not in by_device
-            ):
-                await steps.plug_devices()
-            for name in boards:
-                await steps.plug_devices(name)
+            async with nodes.time.starting():
+                # A test that plugs parts itself may rely on their absence before that.
+                if not subject.has_code and not self.plan.first(
+                    lambda action: isinstance(action, Input) and action.plugs and action.part not in by_device
+                ):
+                    await steps.plug_devices()
+                for name in boards:
+                    await steps.plug_devices(name)
             await self._through(steps, subject, side.name)
         finally:
             await steps.close()
@@ -171,14 +189,14 @@ class Run:
             if step and steps.node == NAME and step.action in (Disruption(STOP), Disruption(START)):
                 result.skipped = "the board is its own control plane"
                 self._report(result)
+                await steps.nodes.time.align(after_start=True)
                 continue
             begun = time.monotonic()
             steps.begin(title)
             result.warnings = [] if step else subject.warnings
             try:
                 work: Awaitable[Observation] = steps.run(step.action) if step else _deploy(steps, subject)
-                seen[number] = await work
-                await steps.monitor.poll()
+                seen[number] = await steps.nodes.time.step(_finish(steps, work, step))
                 self._add_exceeded_limits(steps, result)
                 self._add_unmocked_calls(steps, result)
             except _FAILURES as error:
@@ -188,8 +206,10 @@ class Run:
                     with suppress(*_FAILURES):
                         await steps.save_screen("failure.png")
                         result.problems.append(f"the screen is saved as {steps.output / 'failure.png'}")
-                result.problems += await steps.log_tail()
-                await self._add_incidents(steps, result)
+                result.problems += await steps.last_pin_changes()
+                if steps.nodes.time.fault is None:  # otherwise a node has ended
+                    result.problems += await steps.log_tail()
+                    await self._add_incidents(steps, result)
             result.seconds = time.monotonic() - begun
             self._report(result)
         if not has_failed:
@@ -247,14 +267,21 @@ class Run:
                 ]
             self._report(result)
 
+    def _compare_pins(self) -> None:
+        histories = (self._histories[side] for side in SIDES)
+        self._report(Result("comparison/pin history", problems=first_difference(*histories)))
+
     def _report(self, result: Result) -> None:
         self.results.append(result)
         side, _, title = result.name.partition("/")
         passed = "warn" if result.warnings else "ok"
         verdict = "FAILED" if result.problems else "skip" if result.skipped else passed
-        print(f"{side:10} {verdict:6} {title}{result.skipped and f': {result.skipped}'}", flush=True)
-        for message in (*result.problems, *(f"warning: {warning}" for warning in result.warnings)):
-            print(textwrap.indent(message, "    "), flush=True)
+        messages = (*result.problems, *(f"warning: {warning}" for warning in result.warnings))
+        lines = [f"{side:10} {verdict:6} {title}{result.skipped and f': {result.skipped}'}"]
+        lines += [textwrap.indent(message, "    ") for message in messages]
+        print(
+            "".join(f"{line}\n" for line in lines), end="", flush=True
+        )  # at once: each side may have a thread
 
 
 def summary(results: list[Result]) -> str:
@@ -271,6 +298,13 @@ def _limits_of(hardware: str, *, is_worker: bool) -> boards_limits.BoardLimits |
         return boards_limits.named(hardware, is_worker=is_worker)
     except UserError:  # the simulator reports it
         return None
+
+
+async def _finish(steps: Steps, work: Awaitable[Observation], step: Step | None) -> Observation:
+    observation = await work
+    await steps.monitor.poll()
+    await steps.nodes.time.align(after_start=step is None or isinstance(step.action, Disruption))
+    return observation
 
 
 async def _deploy(steps: Steps, subject: Subject) -> None:

@@ -9,6 +9,7 @@ from kube32.testing.device_steps import Click, Expect, Operate
 from kube32.testing.mock_calls import ExpectedCall
 from kube32.testing.plan import Disruption, Plan, Request, Wait
 from kube32.testing.socket_steps import PeerScript, PeerUse, Send
+from kube32.testing.time_steps import Advance
 from kube32.testing.world import Mock
 
 _MOST_NAMES = 40
@@ -32,7 +33,8 @@ def problems(
     }
     names = ", ".join(devices) if len(devices) <= _MOST_NAMES else f"{len(devices)} Devices"
     for step in plan.steps:
-        action, problem = step.action, ""
+        action = step.action.condition if isinstance(step.action, Advance) else step.action
+        problem = ""
         if isinstance(action, Click | Expect | Operate) and action.device:
             spec = spec_of(devices.get(action.device, {}))
             if action.device.partition(".")[0] not in devices:

@@ -51,7 +51,7 @@ class Alarm:
 
     def arm(self) -> None:
         """Counts up the epoch within ALARM_NS. Once for many calls: whoever meets it early goes on."""
-        now_ns = time.monotonic_ns()
+        now_ns = time.perf_counter_ns()  # the computer's clock, also in virtual time
         if now_ns >= self._due_ns and self._open:
             self._due_ns = now_ns + ALARM_NS
             self._library.timer_settime(self._timer, 0, ctypes.byref(self._times), None)

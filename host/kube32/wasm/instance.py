@@ -5,7 +5,6 @@ Whoever runs a pod speaks of calls: `begin`, then `handle`, `event` and `tick` a
 """
 
 import errno
-import threading
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
@@ -19,6 +18,7 @@ from kube32.formats.k32s import Expectation, HeldEvent, Reader, Snapshot
 from kube32.model.call_rules import CallRules
 from kube32.model.footprint import reserved_bytes
 from kube32.model.luggage import SECTIONS
+from kube32.system import virtual_time
 from kube32.wasm.abi import Interrupted, NotOffered, PodAbi, callback
 from kube32.wasm.abi.wasi import WasiFunctions
 from kube32.wasm.engine import LoadedModule
@@ -94,7 +94,7 @@ class Instance:
         self.rules = rules
         self._limits = limits
         self._plan = plan_memory(module.info, memory_limit, limits)
-        self._interrupted = threading.Event()
+        self._interrupted = virtual_time.new_event()
         self._waits = Waits(self._aside)
         self._deadline_ns: int | None = None
         self._fault: tuple[str, BaseException] | None = None

@@ -1,9 +1,10 @@
 """How a pod's thread waits for others: for clients that read slowly, for answers of other pods."""
 
-import threading
 import time
 from collections.abc import Callable
 from contextlib import AbstractContextManager
+
+from kube32.system import virtual_time
 
 
 class Waits:
@@ -14,7 +15,7 @@ class Waits:
 
     def __init__(self, aside: Callable[[], AbstractContextManager[None]]) -> None:
         self._aside = aside
-        self._news = threading.Event()
+        self._news = virtual_time.new_event()
         self.interrupted = False
 
     def wake(self, *_: object) -> None:
@@ -33,13 +34,13 @@ class Waits:
         """
         if done():
             return True
-        end = None if most_s is None else time.monotonic() + most_s
+        end = None if most_s is None else time.monotonic_ns() + round(most_s * 1e9)
         with self._aside():
             while True:
                 self._news.clear()
                 if done() or self.interrupted:
                     break
-                left_s = None if end is None else end - time.monotonic()
+                left_s = None if end is None else (end - time.monotonic_ns()) / 1e9
                 if left_s is not None and left_s <= 0:
                     break
                 self._news.wait(left_s)

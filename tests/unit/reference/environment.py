@@ -33,6 +33,7 @@ DESCRIPTIONS = {
     "KUBE32_PIN_HISTORY": "For tests: a file to which simulated boards append each change of an output pin.",
     "KUBE32_POWER_CUT": "For tests: `k32node` dies in the flash operation with this number, counted from SIGUSR1.",
     "KUBE32_TRIAL_MS": "For tests: `k32node`'s OTA verification period and deadline, such as `1500 12000`.",
+    "KUBE32_VIRTUAL_TIME": "Internal: the port and the token with which a node joins the clock of `kube32-cli test`.",
     "KUBE32_WIFI_PASSWORD": "Wi-Fi password for provisioning a board. Replaces the prompt.",
     "KUBECONFIG": "Kubeconfig files, as for kubectl. Default: `~/.kube/config`.",
     "KUBERNETES_SERVICE_HOST": "API server host, when a Kairon component runs in a Kubernetes pod.",

@@ -12,6 +12,7 @@
 #include "kube32/net/crypto_task.hpp"
 #include "kube32/platform/files.hpp"
 #include "kube32/platform/heap.hpp"
+#include "kube32/platform/virtual_time.hpp"
 
 #include <arpa/inet.h>
 #include <ifaddrs.h>
@@ -198,7 +199,10 @@ async::Task<Error> ControlPlaneProcess::run(async::Loop &loop, Options options, 
             platform::print_error(cat("k32node: warning: ", error.text(), "\n"));
         }
     };
-    CryptoThread crypto;
+    std::optional<CryptoThread> crypto;
+    if (platform::virtual_time() == nullptr) { // the clock would not wait for a thread
+        crypto.emplace();
+    }
     ControlPlane plane(loop, **storage, machine, commands);
     plane_ = &plane;
     platform::mount(&(*storage)->files());

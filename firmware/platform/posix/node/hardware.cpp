@@ -7,6 +7,7 @@
 #include "kube32/platform/files.hpp"
 #include "kube32/platform/heap.hpp"
 #include "kube32/platform/system.hpp"
+#include "kube32/platform/virtual_time.hpp"
 
 #include <sys/stat.h>
 
@@ -93,7 +94,9 @@ Error SimulatedHardware::start(async::Loop &loop, CommandLine &line, Machine &ma
         loop, layout, models_->seam(), [&machine, &commands] { return node_status(machine, commands); },
         models_.get());
     commands.note_hardware(line.options.hardware = &*board_);
-    timeouts_.emplace(hardware::timeout_poll_ms, [this] { board_->enforce_timeouts(); });
+    if (platform::virtual_time() == nullptr) {
+        timeouts_.emplace(hardware::timeout_poll_ms, [this] { board_->enforce_timeouts(); });
+    }
     if (board::has_node_storage && layout.sd.spi < 0 && line.has_flash_storage) {
         open_flash_storage(loop, line.options);
     }

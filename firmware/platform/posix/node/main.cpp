@@ -6,6 +6,7 @@
 #include "control_plane_process.hpp"
 #include "hardware.hpp"
 #include "program_slots.hpp"
+#include "test_clock.hpp"
 #include "worker_flash.hpp"
 
 #include "node/control_plane_boot.hpp"
@@ -304,6 +305,9 @@ int main(int count, char **words) {
         return fail(options.data_dir + " is in use by another k32node; choose another with --data-dir");
     }
     loader.start();
+    if (const Error error = node::join_test_clock()) {
+        return fail(error.text(), 2);
+    }
     auto chip = node::ChipModel::open();
     if (!chip) {
         return fail(chip.error().text(), 2);

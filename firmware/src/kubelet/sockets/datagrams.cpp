@@ -2,6 +2,7 @@
 #include "datagrams.hpp"
 
 #include "kube32/base/memory.hpp"
+#include "kube32/platform/virtual_time.hpp"
 
 #include <arpa/inet.h>
 #include <netinet/in.h>
@@ -155,6 +156,7 @@ int32_t UdpExchange::send(Bytes data) {
     }
     sent_ms_ = loop_.now_ms();
     const sockaddr_in to = socket_address(peer);
+    platform::note_traffic();
     sendto(number_, data.data(), data.size(), MSG_DONTWAIT, reinterpret_cast<const sockaddr *>(&to),
            sizeof to);
     return int32_t(data.size());

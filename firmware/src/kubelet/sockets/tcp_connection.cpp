@@ -8,6 +8,7 @@
 #include "kube32/generated/board.hpp"
 #include "kube32/platform/receive_window.hpp"
 #include "kube32/platform/send_queue.hpp"
+#include "kube32/platform/virtual_time.hpp"
 
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -132,6 +133,7 @@ void TcpConnection::wake() {
 
 void TcpConnection::close() {
     platform::reopen_window(number_, received_.size());
+    platform::note_traffic();
     shutdown(number_, SHUT_WR);
     StreamConnection::close();
 }

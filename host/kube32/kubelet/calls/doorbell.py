@@ -2,6 +2,8 @@
 
 import threading
 
+from kube32.system import virtual_time
+
 
 class Doorbell:
     """`guard` is held by whoever calls these. `wait` is for one thread only."""
@@ -32,3 +34,21 @@ class Doorbell:
         if not rung and not self._asleep:  # somebody rang just now
             self._pillow.acquire()
         self._asleep = False
+
+
+class _VirtualDoorbell:
+    def __init__(self, guard: threading.RLock) -> None:
+        self._guard = guard
+        self._rung = virtual_time.new_event()
+        self.ring = self._rung.set
+
+    def wait(self, most_s: float | None = None) -> None:
+        self._rung.clear()
+        self._guard.release()
+        self._rung.wait(most_s)
+        self._guard.acquire()
+
+
+def new_doorbell(guard: threading.RLock) -> Doorbell | _VirtualDoorbell:
+    """One that follows a test's clock, if there is one."""
+    return _VirtualDoorbell(guard) if virtual_time.current else Doorbell(guard)

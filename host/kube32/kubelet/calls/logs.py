@@ -17,6 +17,7 @@ from kube32.contract import Limits, text
 from kube32.formats.times import rfc3339_nano
 from kube32.kubelet.calls.buckets import TokenBucket
 from kube32.model.luggage import LogLine
+from kube32.system import virtual_time
 
 LINE_OVERHEAD = 32
 """Bytes that a stored line counts beside its text, so that empty lines fill the ring too."""
@@ -128,6 +129,8 @@ class ContainerLog:
     def _append(self, data: bytes, unix_ns: int | None = None) -> None:
         self._lines.append(Line(self._next, time.time_ns() if unix_ns is None else unix_ns, data))
         self._next += 1
+        if virtual_time.current:
+            virtual_time.current.note_log(len(data) + LINE_OVERHEAD)
         self._bytes += len(data) + LINE_OVERHEAD
         while self._bytes > self._limits.pod_log_ring_bytes and self._lines:
             self._bytes -= len(self._lines.popleft().data) + LINE_OVERHEAD

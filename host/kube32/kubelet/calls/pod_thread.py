@@ -46,9 +46,10 @@ from kube32.contract.hardware import HARDWARE_LIMITS
 from kube32.formats.k32s import HeldEvent, Snapshot
 from kube32.kubelet.calls._socket_requests import SocketRequests
 from kube32.kubelet.calls.calls import Exit, Exits, NotDelivered, RunSettings
-from kube32.kubelet.calls.doorbell import Doorbell
+from kube32.kubelet.calls.doorbell import new_doorbell
 from kube32.kubelet.calls.queues import Backlog, Waiting
 from kube32.kubelet.calls.threads import NodeThreads, ThreadTime
+from kube32.system import virtual_time
 from kube32.wasm import Call, HttpCall, Instance, NotStarted, PodExit, Trap
 
 FENCE = "fence"
@@ -91,7 +92,7 @@ class PodThread:
         self._on_exit = on_exit
         self._exits = Exits(limits, instance.rules.timeout_ms)
         self._lock = threading.RLock()
-        self._bell = Doorbell(self._lock)
+        self._bell = new_doorbell(self._lock)
         self._backlog = Backlog(settings.held, settings.tick_ms, limits)
         self._holders: set[str] = set()
         # Wall clock in ms at the freeze, which its snapshots carry; None: not frozen.
@@ -122,7 +123,6 @@ class PodThread:
             "tick": self._run_tick,
             "stop": self._run_stop,
         }
-        self._thread = threading.Thread(target=self._main, name=settings.name, daemon=True)
 
     # --- what the kubelet sees ---
 
@@ -178,7 +178,7 @@ class PodThread:
 
     def start(self) -> None:
         """Lets the pod begin, on its own thread."""
-        self._thread.start()
+        virtual_time.start_thread(self._main, self.settings.name, self.settings.name.rpartition("/")[2])
 
     def serve(self, events: Iterable[HeldEvent] = ()) -> None:
         """Lets a restored pod serve, once it has begun. `events` came in the meantime and go before other calls."""
@@ -388,6 +388,8 @@ class PodThread:
 
     def _work(self) -> Exit:
         try:
+            if virtual_time.current:
+                virtual_time.current.wait_for_start(lambda: self._stopping)
             if not self._wait_for_turn():
                 return self._exits.stopped()
             self._clock_starts()

@@ -7,6 +7,7 @@ import time
 from collections.abc import Callable, Iterator
 from typing import ParamSpec, TypeVar
 
+from kube32.system import virtual_time
 from kube32.system.clocks import thread_clock
 
 P = ParamSpec("P")
@@ -111,7 +112,7 @@ class NodeThreads:
             with contextlib.suppress(RuntimeError):  # the loop is closed
                 loop.call_soon_threadsafe(settle, result, fault)
 
-        threading.Thread(target=work, name=function.__name__, daemon=True).start()
+        virtual_time.start_thread(work, function.__name__)
         try:
             return await done
         except asyncio.CancelledError:

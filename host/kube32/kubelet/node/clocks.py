@@ -6,6 +6,7 @@ from contextlib import suppress
 from pathlib import Path
 
 from kube32.contract import Limits
+from kube32.system import virtual_time
 from kube32.system.files import read_shared
 
 
@@ -18,7 +19,9 @@ class WallClock:
 
     def __call__(self) -> int:
         now_ms = time.time_ns() // 1_000_000
-        if self._offset_file:
+        if virtual_time.current:
+            now_ms = virtual_time.current.pod_unix_ms
+        elif self._offset_file:
             with suppress(OSError, ValueError):
                 now_ms += int(read_shared(Path(self._offset_file)))
         return now_ms if now_ms >= self._least_ms else 0

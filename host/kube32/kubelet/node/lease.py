@@ -20,6 +20,7 @@ from kube32.contract import NAMES, Limits, resource_of, text
 from kube32.formats.times import rfc3339_micro
 from kube32.kubelet.calls.threads import NodeThreads
 from kube32.model.objects import Obj
+from kube32.system import virtual_time
 from kube32.system.clocks import boot_seconds
 from kube32.system.loop import run
 
@@ -76,8 +77,11 @@ class LeaseThread:
         return self.age_s() < self._fence_s
 
     def start(self) -> None:
-        """Starts renewing."""
-        self._thread.start()
+        """Starts renewing. In virtual time no work can delay the node's loop, so that one serves."""
+        if virtual_time.current:
+            self._task = asyncio.get_running_loop().create_task(self._serve())
+        else:
+            self._thread.start()
 
     def stop(self, timeout_s: float = 5.0) -> None:
         """Ends the thread. Not on the event loop."""

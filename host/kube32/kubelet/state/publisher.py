@@ -22,6 +22,7 @@ from kube32.client.tasks import Tasks
 from kube32.contract import ABI, CONSTANTS, NAMES, Limits
 from kube32.contract.mqtt import WORDS as MQTT
 from kube32.kubelet.calls.buckets import TokenBucket
+from kube32.system import virtual_time
 
 _LOG = logging.getLogger(__name__)
 _OCTETS = {"Content-Type": "application/octet-stream"}
@@ -128,6 +129,8 @@ class PodPublisher:
         """Queues an event; returns the number of receivers on this node, or an error of the pod ABI."""
         if not topic or topic in (".", "..") or len(topic.encode()) > self._limits.pod_topic_bytes:
             return _INVALID
+        if virtual_time.current:
+            virtual_time.current.note_event(self._namespace, topic, payload)
         if topic.startswith(MQTT["pod_prefix"]) and self._lacks_broker():
             return _NO_ROOM  # Python modules raise every other error
         if len(payload) > self._limits.pod_payload_bytes or not self._bucket.take():

@@ -16,6 +16,7 @@ from kube32.contract.hardware import ARROW_CODES, HARDWARE_LIMITS, KEY_CODES, KE
 from kube32.model.hardware.parts import PART_FIELDS, from_option, normalized
 from kube32.model.objects import Obj
 from kube32.operations.board import signals
+from kube32.operations.board.pin_conditions import PinCondition
 
 LEVELS = {"0": "low", "1": "high", "low": "low", "high": "high"}
 PART_FILES = (".yaml", ".yml")
@@ -180,8 +181,8 @@ def check_condition(kind: str, value: str) -> None:
         raise UserError(f"the screen cannot show {value!r}: give printable Latin-1 text")
     if kind == "led" and not re.fullmatch("#?[0-9a-fA-F]{6}", value):
         raise UserError(f"{value!r} is not a color; give six hex digits, such as ff0000")
-    if kind == "pin" and not re.fullmatch(f"[0-9]+=({'|'.join(LEVELS)})", value):
-        raise UserError(f"{value!r} is not PIN=0 or PIN=1, where PIN is a GPIO number")
+    if kind == "pin":
+        PinCondition.parse(value)
 
 
 async def holds(remote: RemoteBoard, state: Obj, kind: str, value: str) -> bool:
@@ -189,13 +190,7 @@ async def holds(remote: RemoteBoard, state: Obj, kind: str, value: str) -> bool:
     if kind in signals.CONDITIONS:
         return signals.holds(state, kind, value)
     if kind == "pin":
-        number, _, level = value.partition("=")
-        levels = {str(pin["pin"]): pin.get("level") for pin in state["pins"]}
-        if number not in levels or level not in LEVELS:
-            raise UserError(
-                f"{value!r} is not PIN=0 or PIN=1, where PIN is a GPIO of this board: {', '.join(levels)}"
-            )
-        return bool(levels[number] == (LEVELS[level] == "high"))
+        return PinCondition.parse(value).holds_in(state)
     check_condition(kind, value)
     if kind == "text":
         return any(screen.shows(value) for screen in (await remote.screens(state)).values())

@@ -1,6 +1,5 @@
 """Steps that migrate the pod, restart the nodes, and stop or start the control plane."""
 
-import time
 from collections.abc import Awaitable, Callable, Sequence
 
 from kube32.client.api import ApiError
@@ -50,14 +49,14 @@ class Disruptions:
 
     async def _disrupt(self, kind: str) -> None:
         await self._test.monitor.settle()
-        start_s = time.time()
+        start_s = self._test.nodes.time.unix_s()
         try:
             if kind == "migrate":
                 await self._test.until(self._migrate)
             else:
                 await self._restart(power_cut=kind == "power-cut")
         finally:
-            self._test.monitor.incidents.disruptions.append(Period(start_s, time.time()))
+            self._test.monitor.incidents.disruptions.append(Period(start_s, self._test.nodes.time.unix_s()))
 
     async def _migrate(self) -> None:
         pod = await self._workload.running_pod()
@@ -74,13 +73,16 @@ class Disruptions:
         """The other node is cordoned meanwhile, because a node that shuts down would migrate the pod to it."""
         others = await self._others(await self._started())
         await self._cordon(others, True)
-        stopped_s = time.time()
-        await self._test.nodes.restart(power_cut=power_cut)
-        self._clients.close()
-        await self._test.until(self._reach_board, STARTS_S)
-        await self._inputs.restore()
+        stopped_s = self._test.nodes.time.unix_s()
+        async with self._test.nodes.time.starting():
+            await self._test.nodes.restart(power_cut=power_cut)
+            self._clients.close()
+            await self._test.until(self._reach_board, STARTS_S)
+            await self._inputs.restore()
         if self._inputs.has_parts:
-            self._test.monitor.incidents.without_parts.append(Period(stopped_s, time.time()))
+            self._test.monitor.incidents.without_parts.append(
+                Period(stopped_s, self._test.nodes.time.unix_s())
+            )
         await self._started()
         await self._cordon(others, False)
 

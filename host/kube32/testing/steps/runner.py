@@ -1,6 +1,5 @@
 """Runs the steps of a test against one cluster."""
 
-import time
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from datetime import UTC, tzinfo
@@ -30,7 +29,10 @@ from kube32.testing.steps.context import STARTS_S, Context
 from kube32.testing.steps.devices import Devices
 from kube32.testing.steps.disruptions import Disruptions
 from kube32.testing.steps.inputs import Inputs
+from kube32.testing.steps.virtual import VirtualSteps
 from kube32.testing.steps.workload import Response, Workload, python_devices
+from kube32.testing.time_steps import Advance
+from kube32.testing.virtual_cluster import VirtualCluster
 from kube32.testing.world import Clock, Mock
 
 _SHOWN_CALLS = 5
@@ -76,7 +78,7 @@ class Steps:
         if self.has_rules:
             built_in.add(self.name)
         built_in.update(self._rules.values())
-        self.monitor = Monitor(self.cluster, bypass, built_in)
+        self.monitor = Monitor(self.cluster, bypass, built_in, self.nodes.time.unix_s)
         self._incidents = self.monitor.incidents
         test = self._test = Context(
             self.cluster,
@@ -99,13 +101,21 @@ class Steps:
         self._disruptions = Disruptions(
             test, self._workload, self._inputs, self._clients, self._neighbors, self.started
         )
+        self._virtual = None
+        if isinstance(self.nodes, VirtualCluster):
+            self.nodes.name_pins(self.node, self.devices, self._homes, self.zone)
+            self._virtual = VirtualSteps(
+                test, self.nodes, self._devices, self._rules.values(), self.output.name
+            )
         self._matched_calls: set[int] = set()
-        self._previous_start_s = self._start_s = time.time()
+        self._previous_start_s = self._start_s = self.nodes.time.unix_s()
 
     def begin(self, title: str) -> None:
         """Starts the step to which exceptions and exits are attributed from now on."""
         self._incidents.step = title
-        self._previous_start_s, self._start_s = self._start_s, time.time()
+        if self._virtual:
+            self._virtual.begin(title)
+        self._previous_start_s, self._start_s = self._start_s, self.nodes.time.unix_s()
 
     async def run(self, action: Action) -> Observation:
         """Raises UserError or ApiError if the step fails."""
@@ -114,7 +124,7 @@ class Steps:
                 response = await self._until(lambda: self._workload.request(action))
                 if action.status >= HTTPStatus.INTERNAL_SERVER_ERROR:
                     start_s = self._previous_start_s if action.eventually else self._start_s
-                    self._incidents.failing_requests.append(Period(start_s, time.time()))
+                    self._incidents.failing_requests.append(Period(start_s, self.nodes.time.unix_s()))
                 return response if action.compare else None
             case Screenshot():
                 pixels = await self._until(lambda: screen.take(self._board, self.output, action))
@@ -128,12 +138,18 @@ class Steps:
                 await self._workload.wait_for_log(wanted)
             case ExpectedCall():
                 await self._until(lambda: self._match_call(action))
+            case Wait("pin", written) if self._virtual:
+                await self._virtual.wait_for_pin(written)
             case Wait():
                 await self._until(lambda: self._check(action))
             case Sleep(seconds, after):
                 if after:
                     await self.run(after)
-                await self.monitor.sleep(seconds)
+                await self._sleep(seconds)
+            case Advance(length_ms, None):
+                await self._sleep(length_ms / 1000)
+            case Advance(length_ms, condition) if condition and self._virtual:
+                await self._virtual.keep(condition, length_ms)
             case Click():
                 await self._inputs.click(action)
             case Operate():
@@ -177,6 +193,10 @@ class Steps:
         """The last lines of the logs of the pod, the Python drivers and the rules, for the report of a failure."""
         return await self._workload.log_tail()
 
+    async def last_pin_changes(self) -> list[str]:
+        """For the report of a failure. Only a test in virtual time records them."""
+        return await self._virtual.last_changes() if self._virtual else []
+
     async def plug_devices(self, node: str = "") -> None:
         """Connects the parts that the Devices describe, on the tested project's board or on another `node`."""
         await self._inputs.plug_devices(node)
@@ -184,6 +204,12 @@ class Steps:
     async def save_screen(self, name: str) -> bytes:
         """Saves the screen once it has stopped changing, and returns its pixels."""
         return await screen.save(self._board, self.output, name)
+
+    async def _sleep(self, seconds: float) -> None:
+        if self._virtual:
+            await self._virtual.advance(round(seconds * 1000))
+        else:
+            await self.monitor.sleep(seconds)
 
     async def _send(self, step: Send) -> None:
         await self._until(self._workload.running_pod)  # the node opens the port when the container starts

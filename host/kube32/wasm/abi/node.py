@@ -5,6 +5,7 @@ from collections.abc import Callable
 from functools import cached_property
 
 from kube32.contract import ABI, NAMES, Limits
+from kube32.system import virtual_time
 from kube32.wasm.abi.state import Interrupted, signed
 from kube32.wasm.host import HostServices, PodExit
 from kube32.wasm.memory import PodMemory
@@ -14,6 +15,18 @@ _UNSET = -1
 _KEY_BYTES = ABI.limits["key_bytes"]
 _U32_BYTES = 4
 _GUARDS = NAMES.variable_guards.encode()
+
+
+def _counted(clock: Callable[[], int]) -> Callable[[], int]:
+    """In virtual time, a busy wait must move the clock."""
+    if (test := virtual_time.current) is None:
+        return clock
+
+    def read() -> int:
+        test.threads.note_clock_read()
+        return clock()
+
+    return read
 
 
 class NodeFunctions:
@@ -42,12 +55,14 @@ class NodeFunctions:
         """By ABI name."""
         return {
             "k32_log": self._log,
-            "k32_time_ms": self._services.clock.now_ms,
-            "k32_unix_time_ms": self._services.unix_ms,
-            "k32_random": lambda: secrets.randbits(32),
+            "k32_time_ms": _counted(self._services.clock.now_ms),
+            "k32_unix_time_ms": _counted(self._services.unix_ms),
+            "k32_random": virtual_time.current.random
+            if virtual_time.current
+            else lambda: secrets.randbits(32),
             "k32_env_get": self._get_env,
             "k32_mem_stats": self._memory_figures,
-            "esp32_get_time_us": self._services.clock.now_us,
+            "esp32_get_time_us": _counted(self._services.clock.now_us),
             "esp32_delay_ms": self._delay,
             "k32_exit": _exit,
             "k32_state_save": self._save_state,

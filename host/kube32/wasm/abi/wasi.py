@@ -7,6 +7,7 @@ from functools import partial
 
 from kube32.contract import ABI, Limits
 from kube32.contract.abi import WasiFunction
+from kube32.system import virtual_time
 from kube32.wasm.abi.callbacks import HostFunction
 from kube32.wasm.abi.output import LineBuffer
 from kube32.wasm.abi.state import Interrupted, signed
@@ -25,6 +26,12 @@ _FDSTAT = struct.Struct("<B7xQ8x")  # file type, rights
 _FILESTAT = struct.Struct("<16xB47x")  # file type
 _SUBSCRIPTION = struct.Struct("<QB7xI4xQ8xH6x")  # user data, type, clock or descriptor, timeout, flags
 _EVENT = struct.Struct("<QHB21x")  # user data, error, type
+
+
+def _random_bytes(count: int) -> bytes:
+    if (test := virtual_time.current) is None:
+        return os.urandom(count)
+    return b"".join(test.random().to_bytes(4, "little") for _ in range(0, count, 4))[:count]
 
 
 class WasiFunctions:
@@ -133,6 +140,8 @@ class WasiFunctions:
     # --- time ---
 
     def _clocks_ms(self) -> dict[int, int]:
+        if virtual_time.current:
+            virtual_time.current.threads.note_clock_read()
         return {
             _CONSTANTS["clock_realtime"]: self._services.unix_ms(),
             _CONSTANTS["clock_monotonic"]: self._services.clock.now_ms(),
@@ -186,7 +195,7 @@ class WasiFunctions:
         if not self._memory.holds(at, length):
             return _FAULT
         for done in range(0, length, _RANDOM_CHUNK):
-            self._memory.write(at + done, os.urandom(min(_RANDOM_CHUNK, length - done)))
+            self._memory.write(at + done, _random_bytes(min(_RANDOM_CHUNK, length - done)))
         return _SUCCESS
 
     def _sched_yield(self) -> int:

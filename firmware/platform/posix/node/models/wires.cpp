@@ -185,7 +185,9 @@ void Wires::update_probe(uint32_t pin) {
     if (!duty && state.mode == PinMode::output) {
         duty = state.latch ? pwm_max_duty : 0;
     }
-    history.record(pin, duty);
+    if (contains(layout.free, pin)) { // not the scans of a keyboard, for example
+        history.record(pin, duty);
+    }
     if (probes != nullptr) {
         (*probes)[pin] = !duty ? '\0' : *duty == 0 ? '0' : *duty == pwm_max_duty ? '1' : 'p';
     }

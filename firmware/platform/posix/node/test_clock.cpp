@@ -1,0 +1,287 @@
+// host/kube32/system/virtual_time/protocol.py describes the messages.
+#include "test_clock.hpp"
+
+#include "kube32/generated/limits.hpp"
+#include "kube32/platform/heap.hpp"
+#include "kube32/platform/system.hpp"
+#include "kube32/platform/virtual_time.hpp"
+
+#include <arpa/inet.h>
+#include <netinet/tcp.h>
+#include <poll.h>
+#include <sys/socket.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdlib>
+#include <cstring>
+#include <map>
+#include <string>
+
+namespace kube32::node {
+
+namespace {
+
+constexpr std::string_view device_topics = "device.";
+
+struct Turn {
+    int64_t now_ms, until_ms, unix_offset_ms, pod_offset_ms, holds_pods;
+};
+
+struct Report {
+    int64_t now_ms, due_ms, has_traffic, has_logged, fault, trailer_bytes;
+};
+
+struct EventHead {
+    int64_t at_ms;
+    uint16_t space_bytes, topic_bytes;
+    uint32_t payload_bytes;
+};
+
+template <class T> std::string_view bytes_of_record(const T &record) {
+    return {reinterpret_cast<const char *>(&record), sizeof record};
+}
+
+// It uses read, write and a plain system call, which the model of a board's Wi-Fi does not count.
+class TestClock final : public platform::VirtualTime {
+  public:
+    bool join(uint16_t port, uint64_t token) {
+        sockaddr_in address{};
+        address.sin_family = AF_INET;
+        address.sin_port = htons(port);
+        address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+        const int yes = 1;
+        runner_ = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+        setsockopt(runner_, IPPROTO_TCP, TCP_NODELAY, &yes, sizeof yes);
+        if (syscall(SYS_connect, runner_, &address, sizeof address) != 0) {
+            return false;
+        }
+        const uint64_t hello[] = {token, uint64_t(getpid())};
+        transmit(bytes_of_record(hello));
+        take_turn();
+        return true;
+    }
+
+    uint64_t unix_ms() const override { return now_ms_ + uint64_t(turn_.unix_offset_ms); }
+    uint64_t pod_unix_ms() const override {
+        const uint64_t shifted_ms = now_ms_ + uint64_t(turn_.pod_offset_ms);
+        return shifted_ms >= uint64_t(limits::wall_clock_min_s) * 1000 ? shifted_ms : 0;
+    }
+    bool holds_pods() const override { return turn_.holds_pods != 0; }
+
+    // SplitMix64 of the pods' time and the number of the draw, as in the simulator.
+    uint32_t random() override {
+        uint64_t bits =
+            (((now_ms_ + uint64_t(turn_.pod_offset_ms)) << 20) + instant_.draws++) * 0x9E3779B97F4A7C15;
+        bits = (bits ^ (bits >> 30)) * 0xBF58476D1CE4E5B9;
+        bits = (bits ^ (bits >> 27)) * 0x94D049BB133111EB;
+        return uint32_t(bits ^ (bits >> 31));
+    }
+
+    int wait(std::vector<pollfd> &sockets, int most_ms) override {
+        const uint64_t timer_ms = now_ms_ + uint64_t(most_ms);
+        while (true) {
+            if (const int ready = poll_now(sockets)) {
+                has_traffic_ = true; // reading makes room for a sender
+                return ready;
+            }
+            if (now_ms_ >= timer_ms) {
+                return 0;
+            }
+            const uint64_t due_ms = std::min(timer_ms, alarm_ms_);
+            const bool has_logged = logged_bytes_ >= limits::virtual_log_bytes;
+            if (!has_traffic_ && !has_logged && due_ms <= uint64_t(turn_.until_ms)) {
+                move_to(due_ms);
+                continue;
+            }
+            report({int64_t(now_ms_), int64_t(due_ms), has_traffic_, has_logged, 0, 0}, events_);
+            events_.clear();
+            logged_bytes_ = has_logged ? 0 : logged_bytes_;
+            take_turn();
+        }
+    }
+
+    void set_alarm(uint32_t pin, uint32_t after_ms, std::function<void()> ring) override {
+        const heap::OffBoard of_the_test;
+        alarms_[pin] = {now_ms_ + after_ms, std::move(ring)};
+        find_next_alarm();
+    }
+
+    void note_traffic() override { has_traffic_ = true; }
+    void note_log(size_t bytes) override { logged_bytes_ += bytes; }
+    void note_event(std::string_view space, std::string_view topic, Bytes payload) override {
+        if (topic.starts_with(device_topics)) {
+            const heap::OffBoard of_the_test;
+            const EventHead head{int64_t(now_ms_), uint16_t(space.size()), uint16_t(topic.size()),
+                                 uint32_t(payload.size())};
+            events_.append(bytes_of_record(head)).append(space).append(topic).append(as_text(payload));
+        }
+    }
+
+    void note_clock_read(const void *pod) override {
+        instant_.reads = std::exchange(instant_.reader, pod) == pod ? instant_.reads + 1 : 1;
+    }
+
+    bool must_yield(const void *pod) override { return is_busy_waiting(pod) || is_computing_too_long(); }
+
+    bool charges_busy_wait(const void *pod, std::string_view name) override {
+        if (is_computing_too_long()) {
+            fail(Fault::computing, name);
+        }
+        if (!is_busy_waiting(pod)) {
+            return false;
+        }
+        instant_.reader = nullptr;
+        const heap::OffBoard of_the_test;
+        BusyWait &busy = busy_waits_[pod];
+        busy.ms = busy.ms - std::min(busy.ms, now_ms_ - busy.until_ms) + 1;
+        busy.until_ms = now_ms_ + 1;
+        if (busy.ms == 1) {
+            busy.since_cpu_ns = platform::processor_ns();
+        }
+        const uint64_t used_ms = (platform::processor_ns() - busy.since_cpu_ns) / 1000000;
+        if (busy.ms > limits::virtual_busy_wait_ms || used_ms > limits::virtual_stuck_cpu_ms) {
+            fail(Fault::busy_wait, name);
+        }
+        return true;
+    }
+
+    bool admits_call() override {
+        instant_.reader = nullptr;
+        instant_.computing_since_ns = 0;
+        return ++instant_.calls < limits::virtual_stuck_calls;
+    }
+
+    [[noreturn]] void fail(Fault fault, std::string_view pod_name) override {
+        report({int64_t(now_ms_), 0, 0, 0, int64_t(fault), 0}, pod_name);
+        _exit(EXIT_FAILURE);
+    }
+
+  private:
+    struct Alarm {
+        uint64_t at_ms;
+        std::function<void()> ring;
+    };
+    // `ms` is how much longer a pod has been busy than waiting, since it last caught up.
+    struct BusyWait {
+        uint64_t ms = 0, until_ms = 0, since_cpu_ns = 0;
+    };
+    // What has happened since the clock last moved.
+    struct Instant {
+        const void *reader = nullptr;
+        uint64_t reads = 0, calls = 0, draws = 0, computing_since_ns = 0;
+    };
+
+    bool is_busy_waiting(const void *pod) const {
+        return instant_.reader == pod && instant_.reads >= limits::virtual_busy_reads;
+    }
+
+    bool is_computing_too_long() {
+        const uint64_t used_ns = platform::processor_ns();
+        instant_.computing_since_ns =
+            instant_.computing_since_ns != 0 ? instant_.computing_since_ns : used_ns;
+        return (used_ns - instant_.computing_since_ns) / 1000000 > limits::virtual_stuck_cpu_ms;
+    }
+
+    // No other process runs during a turn, so sockets that were quiet stay so until this one sends.
+    int poll_now(std::vector<pollfd> &sockets) {
+        const auto is_same = [](const pollfd &a, const pollfd &b) {
+            return a.fd == b.fd && a.events == b.events;
+        };
+        if (!has_traffic_ && std::ranges::equal(sockets, quiet_, is_same)) {
+            return 0;
+        }
+        const int ready = poll(sockets.data(), nfds_t(sockets.size()), 0);
+        const heap::OffBoard of_the_test;
+        quiet_.assign(sockets.begin(), ready == 0 ? sockets.end() : sockets.begin());
+        return ready;
+    }
+
+    void move_to(uint64_t ms) {
+        if (std::exchange(now_ms_, ms) != ms) {
+            instant_ = {};
+        }
+        if (ms < alarm_ms_) {
+            return;
+        }
+        const heap::OffBoard of_the_test;
+        for (auto entry = alarms_.begin(); entry != alarms_.end();) {
+            if (entry->second.at_ms > ms) {
+                ++entry;
+                continue;
+            }
+            entry->second.ring();
+            entry = alarms_.erase(entry);
+        }
+        find_next_alarm();
+    }
+
+    void find_next_alarm() {
+        alarm_ms_ = UINT64_MAX;
+        for (const auto &entry : alarms_) {
+            alarm_ms_ = std::min(alarm_ms_, entry.second.at_ms);
+        }
+    }
+
+    void report(Report head, std::string_view trailer) const {
+        const heap::OffBoard of_the_test;
+        head.trailer_bytes = int64_t(trailer.size());
+        transmit(std::string(bytes_of_record(head)).append(trailer));
+    }
+
+    void transmit(std::string_view data) const {
+        while (!data.empty()) {
+            const ssize_t sent = write(runner_, data.data(), data.size());
+            if (sent < 0 && errno != EINTR) {
+                _exit(EXIT_FAILURE);
+            }
+            data.remove_prefix(size_t(std::max<ssize_t>(sent, 0)));
+        }
+    }
+
+    void take_turn() {
+        auto *const into = reinterpret_cast<char *>(&turn_);
+        for (size_t filled = 0; filled < sizeof turn_;) {
+            const ssize_t got = read(runner_, into + filled, sizeof turn_ - filled);
+            if (got == 0 || (got < 0 && errno != EINTR)) {
+                _exit(EXIT_FAILURE);
+            }
+            filled += size_t(std::max<ssize_t>(got, 0));
+        }
+        has_traffic_ = false;
+        quiet_.clear();
+        move_to(uint64_t(turn_.now_ms));
+    }
+
+    int runner_ = -1;
+    Turn turn_{};
+    Instant instant_;
+    bool has_traffic_ = false;
+    size_t logged_bytes_ = 0;
+    uint64_t alarm_ms_ = UINT64_MAX;
+    std::string events_;
+    std::vector<pollfd> quiet_;
+    std::map<uint32_t, Alarm> alarms_;
+    std::map<const void *, BusyWait> busy_waits_;
+};
+
+} // namespace
+
+Error join_test_clock() {
+    const char *address = std::getenv("KUBE32_VIRTUAL_TIME");
+    if (address == nullptr || *address == '\0') {
+        return {};
+    }
+    char *token = nullptr;
+    const auto port = uint16_t(std::strtoul(address, &token, 10));
+    static TestClock clock;
+    if (*token != ':' || !clock.join(port, std::strtoull(token + 1, nullptr, 10))) {
+        return Error(ErrorKind::argument, "KUBE32_VIRTUAL_TIME names no running test");
+    }
+    platform::joined_virtual_time = &clock;
+    return {};
+}
+
+} // namespace kube32::node

@@ -1,0 +1,12 @@
+// k32node's end of the virtual time of `kube32-cli test`.
+#pragma once
+
+#include "kube32/base/error.hpp"
+
+namespace kube32::node {
+
+// With KUBE32_VIRTUAL_TIME, it waits for the first turn, and the process follows the test's clock from then
+// on. The process exits when the test has ended.
+Error join_test_clock();
+
+} // namespace kube32::node

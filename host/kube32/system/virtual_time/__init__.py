@@ -1,0 +1,50 @@
+"""The clock that `kube32-cli test` controls (docs/internals/virtual-time.md), as the code of a simulator node sees it.
+
+A thread that runs a pod must come from `start_thread`, and wait only for an event from `new_event`.
+"""
+
+import os
+import threading
+import time
+from collections.abc import Callable
+from typing import TYPE_CHECKING, Protocol
+
+if TYPE_CHECKING:
+    from kube32.system.virtual_time.node import NodeClock
+
+VARIABLE = "KUBE32_VIRTUAL_TIME"
+
+current: NodeClock | None = None
+"""Set while this process is a node of such a test."""
+
+
+class Event(Protocol):
+    """The part of threading.Event that one waiting thread needs."""
+
+    def is_set(self) -> bool: ...
+    def set(self) -> None: ...
+    def clear(self) -> None: ...
+    def wait(self, timeout: float | None = None) -> bool: ...
+
+
+def new_event() -> Event:
+    return current.threads.new_event() if current else threading.Event()
+
+
+def start_thread(target: Callable[[], None], name: str, pod: str = "") -> None:
+    """`pod` is the name that an error shows if the thread holds up the clock."""
+    if current:
+        current.threads.start(target, name, pod)
+    else:
+        threading.Thread(target=target, name=name, daemon=True).start()
+
+
+def prepare() -> None:
+    """Makes the functions of `time` follow `current`. Call it first, because modules keep references to them."""
+    if not os.environ.get(VARIABLE):
+        return
+    monotonic, monotonic_ns, unix, unix_ns = time.monotonic, time.monotonic_ns, time.time, time.time_ns
+    time.monotonic = lambda: current.now_ms / 1000 if current else monotonic()
+    time.monotonic_ns = lambda: current.now_ms * 1_000_000 if current else monotonic_ns()
+    time.time = lambda: current.unix_ms / 1000 if current else unix()
+    time.time_ns = lambda: current.unix_ms * 1_000_000 if current else unix_ns()

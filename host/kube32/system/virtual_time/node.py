@@ -1,0 +1,160 @@
+"""A simulator node's end of a test's clock. firmware/platform/posix/node/test_clock.cpp is that of k32node."""
+
+import asyncio
+import os
+import random
+import socket
+from collections.abc import Callable, Coroutine
+from contextlib import suppress
+from contextvars import Context
+from typing import Any, NoReturn
+
+from kube32.system import virtual_time
+from kube32.system.virtual_time import protocol
+from kube32.system.virtual_time.loop import DELIVERY_S, ClockSelector, Ready, VirtualLoop
+from kube32.system.virtual_time.protocol import Fault, Published, Report, Turn
+from kube32.system.virtual_time.threads import Rules, Threads
+
+_SENDING_METHODS = ("send", "sendall", "sendmsg", "sendto", "connect", "connect_ex", "shutdown", "close")
+_WORD = (1 << 64) - 1
+
+
+class NodeClock(ClockSelector):
+    """It has the first turn once it is made. The process exits when the test has ended. Raises OSError."""
+
+    def __init__(self, port: int, token: int, rules: Rules) -> None:
+        super().__init__(0)
+        self.threads = Threads(self, rules, self._fail)
+        self.before_reports: list[Callable[[], object]] = []
+        """For models that catch up with the clock only when they are asked."""
+        self.has_traffic = False
+        self.has_callbacks = False
+        self._rules = rules
+        self._events = bytearray()
+        self._logged_bytes = 0
+        self._draws = self._draws_at_ms = 0
+        runner = socket.create_connection((protocol.HOST, port))
+        runner.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        self._send = runner.sendall  # bound before `run` replaces the method
+        self._read = runner.makefile("rb").read
+        self._send(protocol.HELLO.pack(token, os.getpid()))
+        self._take_turn()
+
+    @property
+    def unix_ms(self) -> int:
+        return self.now_ms + self._turn.unix_offset_ms
+
+    @property
+    def pod_unix_ms(self) -> int:
+        return self.now_ms + self._turn.pod_offset_ms
+
+    def wait_for_start(self, is_stopping: Callable[[], bool]) -> None:
+        """For a container's thread. The containers of both kinds of node thus start at the same times."""
+        step_ms = self._rules.start_step_ms
+        while True:
+            self.threads.park(step_ms - self.now_ms % step_ms)
+            if not self._turn.holds_pods or is_stopping():
+                return
+
+    def random(self) -> int:
+        """32 bits: SplitMix64 of the pods' time and the number of the draw at this instant."""
+        self._draws = self._draws + 1 if self._draws_at_ms == self.now_ms else 0
+        self._draws_at_ms = self.now_ms
+        bits = ((self.pod_unix_ms << 20) + self._draws) * 0x9E3779B97F4A7C15 & _WORD
+        bits = (bits ^ bits >> 30) * 0xBF58476D1CE4E5B9 & _WORD
+        bits = (bits ^ bits >> 27) * 0x94D049BB133111EB & _WORD
+        return (bits ^ bits >> 31) & 0xFFFFFFFF
+
+    def note_log(self, size: int) -> None:
+        self._logged_bytes += size
+
+    def note_event(self, namespace: str, topic: str, payload: bytes) -> None:
+        if topic.startswith(protocol.DEVICE_TOPICS):
+            self._events += Published(self.now_ms, namespace, topic, payload).packed()
+
+    def run_until(self, timer_ms: int) -> Ready:
+        self.has_callbacks = False
+        must_poll = True
+        while True:
+            due_ms = min(timer_ms, self.threads.run())
+            if (must_poll or self.has_traffic) and (ready := self.sockets.select(0)):
+                self.has_traffic = True  # reading makes room for a sender
+                return ready
+            if self.has_callbacks or self.now_ms >= timer_ms:
+                return []
+            has_logged = self._logged_bytes >= self._rules.log_bytes
+            must_poll = self.has_traffic or has_logged or due_ms > self._turn.until_ms
+            if not must_poll:
+                self.now_ms = due_ms
+            elif self.has_traffic and DELIVERY_S and (ready := self.sockets.select(DELIVERY_S)):
+                return ready
+            else:
+                self._report(due_ms, has_logged)
+                self._take_turn()
+
+    def _report(self, due_ms: int, has_logged: bool) -> None:
+        for catch_up in self.before_reports:
+            catch_up()
+        report = Report(self.now_ms, due_ms, self.has_traffic, has_logged, 0, len(self._events))
+        self._transmit(report, self._events)
+        self._events.clear()
+        if has_logged:
+            self._logged_bytes = 0
+
+    def _fail(self, fault: Fault, pod: str) -> NoReturn:
+        name = pod.encode()
+        self._transmit(Report(self.now_ms, 0, False, False, fault, len(name)), name)
+        os._exit(1)
+
+    def _transmit(self, report: Report, trailer: bytes | bytearray) -> None:
+        with suppress(OSError):  # the next turn finds that the test has ended
+            self._send(protocol.REPORT.pack(*report) + trailer)
+
+    def _take_turn(self) -> None:
+        try:
+            data = self._read(protocol.TURN.size)
+        except OSError:
+            data = b""
+        if len(data) < protocol.TURN.size:
+            os._exit(1)
+        self._turn = Turn(*protocol.TURN.unpack(data))
+        self.now_ms = self._turn.now_ms
+        self.has_traffic = False
+
+
+class _NodeLoop(VirtualLoop):
+    def __init__(self, clock: NodeClock) -> None:
+        self._node = clock
+        super().__init__(clock)
+
+    def call_soon_threadsafe[*Ts](
+        self, callback: Callable[[*Ts], object], *args: *Ts, context: Context | None = None
+    ) -> asyncio.Handle:
+        """The loop's thread waits while another one has the turn, so it needs no wake-up."""
+        self._node.has_callbacks = True
+        return self.call_soon(callback, *args, context=context)
+
+
+def _note_traffic(clock: NodeClock, name: str) -> None:
+    method = getattr(socket.socket, name)
+
+    def noting(*arguments: Any) -> Any:
+        clock.has_traffic = True
+        return method(*arguments)
+
+    setattr(socket.socket, name, noting)
+
+
+def join(address: str, rules: Rules) -> NodeClock:
+    """`address` is PORT:TOKEN. The process follows the test's clock from now on. Raises OSError, ValueError."""
+    port, token = map(int, address.split(":"))
+    clock = virtual_time.current = NodeClock(port, token, rules)
+    random.seed(0)  # for the jitter of retries
+    for name in _SENDING_METHODS:
+        if hasattr(socket.socket, name):
+            _note_traffic(clock, name)
+    return clock
+
+
+def run(clock: NodeClock, main: Coroutine[Any, Any, None]) -> None:
+    asyncio.run(main, loop_factory=lambda: _NodeLoop(clock))

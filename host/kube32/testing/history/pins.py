@@ -1,0 +1,87 @@
+"""Follows the file in which the nodes record each change of an output (kube32.hardware.history)."""
+
+from collections.abc import Mapping
+from pathlib import Path
+from typing import NamedTuple
+
+from kube32.model.objects import Obj, spec_of
+from kube32.testing.timing.timeline import Timeline
+
+TESTED = ""
+"""The name of the tested board, whose node has another name in each cluster."""
+
+
+class Pin(NamedTuple):
+    board: str
+    number: int
+
+
+class Change(NamedTuple):
+    """`at_ms` is the test's time. `duty` is None for a pin that is not driven. `step` is the title of one."""
+
+    at_ms: int
+    duty: int | None
+    step: str = ""
+
+
+class PinHistory:
+    """`changes` has those of each pin in order, as of the last `update`. All pins are open while the nodes start."""
+
+    def __init__(self, file: Path, timeline: Timeline) -> None:
+        self.timeline = timeline
+        self.changes: dict[Pin, list[Change]] = {}
+        self.end_ms = 0
+        """The test's time at the last `update`."""
+        self.step = ""
+        """The one during which the changes of the next `update` have happened."""
+        self._file = file
+        self._offset = 0
+        self._tested_node = ""
+        self._devices: dict[Pin, tuple[str, str]] = {}
+
+    def name_pins(self, tested_node: str, devices: Mapping[str, Obj], homes: Mapping[str, str]) -> None:
+        """`homes` has the node of each Device that is not on the tested one."""
+        self._tested_node = tested_node
+        for name, device in devices.items():
+            pins = spec_of(device).get("pins") or {}
+            for role, number in pins.items():
+                self._devices[Pin(homes.get(name, TESTED), number)] = name, role if len(pins) > 1 else ""
+
+    def device_of(self, pin: Pin) -> str:
+        """The Device that has the pin, if there is one."""
+        return self._devices.get(pin, ("", ""))[0]
+
+    def title(self, pin: Pin) -> str:
+        """Such as "lawn (GPIO 15)"."""
+        place = f"GPIO {pin.number}{pin.board and f' of {pin.board}'}"
+        owner = " ".join(filter(None, self._devices.get(pin, ())))
+        return f"{owner} ({place})" if owner else place
+
+    def duty_of(self, pin: Pin) -> int | None:
+        return self.changes[pin][-1].duty if pin in self.changes else None
+
+    def update(self, node_ms: int) -> None:
+        """Reads the new lines. `node_ms` is the nodes' clock, which must stand."""
+        self.end_ms = self.timeline.test_ms(node_ms)
+        if not self._file.exists():
+            return
+        with self._file.open("rb") as file:
+            file.seek(self._offset)
+            lines = file.read()
+        self._offset += len(lines)
+        for line in lines.decode().splitlines():
+            microseconds, node, number, duty = line.split()
+            at_ms = int(microseconds) // 1000
+            if number != "all" and not self.timeline.is_paused(at_ms):
+                pin = Pin(TESTED if node == self._tested_node else node, int(number))
+                self._add(pin, self.timeline.test_ms(at_ms), None if duty == "open" else int(duty))
+
+    def open_all(self, node_ms: int) -> None:
+        """For nodes that are about to stop."""
+        self.update(node_ms)
+        for pin in self.changes:
+            self._add(pin, self.end_ms, None)
+
+    def _add(self, pin: Pin, at_ms: int, duty: int | None) -> None:
+        if duty != self.duty_of(pin):
+            self.changes.setdefault(pin, []).append(Change(at_ms, duty, self.step))

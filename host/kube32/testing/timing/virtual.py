@@ -1,0 +1,121 @@
+"""The time of a test with `advance` or `stays`: docs/internals/virtual-time.md."""
+
+import asyncio
+from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine
+from contextlib import asynccontextmanager, suppress
+from typing import Any, override
+
+from kube32.console.errors import UserError
+from kube32.system.virtual_time.loop import VirtualLoop
+from kube32.testing.timing.conductor import Conductor
+from kube32.testing.timing.meeting import Meeting
+from kube32.testing.timing.real import RealTime
+from kube32.testing.timing.timeline import Timeline, next_start_ms
+
+
+class VirtualTime(RealTime):
+    """The steps of each cluster run on a thread of their own, whose event loop follows that cluster's clock."""
+
+    def __init__(self, meeting: Meeting) -> None:
+        self.timeline = Timeline()
+        self.has_logged = asyncio.Event()
+        """Set when the logs must be read before a node drops lines."""
+        self.before_pause: Callable[[], None] = lambda: None
+        self.conductor = Conductor(self.has_logged.set, self._note_fault)
+        self._meeting = meeting
+        self._main_loop = asyncio.get_running_loop()
+        self._loop = VirtualLoop(self.conductor)
+        self._step_limit: asyncio.Timeout | None = None
+
+    @property
+    def test_ms(self) -> int:
+        return self.timeline.test_ms(self.conductor.now_ms)
+
+    def test_ms_of(self, unix_ms: int) -> int:
+        """The test's time at a node's time stamp."""
+        return self.timeline.test_ms(unix_ms - self.conductor.unix_offset_ms)
+
+    def shift_date(self, shift_ms: int) -> None:
+        """As Timeline.shift_date."""
+        self.timeline.shift_date(self.conductor.now_ms, shift_ms)
+        self.conductor.pod_offset_ms = self.timeline.pod_offset_ms
+
+    @override
+    def unix_s(self) -> float:
+        return (self.conductor.now_ms + self.conductor.unix_offset_ms) / 1000
+
+    @override
+    async def run(self, work: Callable[[], Coroutine[Any, Any, None]]) -> None:
+        """The nodes exit at its end."""
+        task = self._loop.create_task(work())
+        thread = asyncio.ensure_future(asyncio.to_thread(self._run_on_thread, task))
+        try:
+            await asyncio.shield(thread)
+        except asyncio.CancelledError:
+            self.conductor.is_abandoned = True
+            with suppress(RuntimeError):  # it has just ended
+                self._loop.call_soon_threadsafe(task.cancel)
+            await asyncio.gather(thread, return_exceptions=True)
+            raise
+
+    def _run_on_thread(self, task: asyncio.Task[None]) -> None:
+        async def finish() -> None:
+            await task
+
+        try:
+            asyncio.run(finish(), loop_factory=lambda: self._loop)
+        finally:
+            self._meeting.leave()
+
+    async def command(self, work: Coroutine[Any, Any, None]) -> None:
+        """Runs a process that starts a node. The main loop does that, since only it can on every system."""
+        self.conductor.pace_from_joins = self.conductor.joins + 1
+        try:
+            await asyncio.wrap_future(asyncio.run_coroutine_threadsafe(work, self._main_loop))
+        finally:
+            self.conductor.pace_from_joins = None
+
+    @override
+    async def step[T](self, work: Awaitable[T]) -> T:
+        try:
+            async with asyncio.timeout(0 if self.fault else None) as self._step_limit:
+                return await work
+        except TimeoutError:
+            if self.fault:
+                raise self.fault from None
+            raise
+        finally:
+            self._step_limit = None
+
+    def _note_fault(self, fault: UserError) -> None:
+        if self.fault is None:
+            self.fault = UserError(f"at {self.timeline.label(self.test_ms)}, {fault}", 1)
+            if self._step_limit:
+                self._step_limit.reschedule(self._loop.time())
+
+    @override
+    @asynccontextmanager
+    async def starting(self) -> AsyncIterator[None]:
+        """No container starts meanwhile, and the test's time stands, because a boot takes the computer's time."""
+        self.before_pause()
+        self.timeline.pause(self.conductor.now_ms)
+        self.conductor.holds_pods = True
+        yield
+        await self._sleep_ms(next_start_ms(self.conductor.now_ms + 1) - self.conductor.now_ms)
+        self.timeline.resume(self.conductor.now_ms)
+        self.conductor.pod_offset_ms = self.timeline.pod_offset_ms
+        self.conductor.holds_pods = False
+
+    @override
+    async def align(self, *, after_start: bool) -> None:
+        """The side that has finished a step first catches up with the other."""
+        latest = self._meeting.arrive(next_start_ms(self.test_ms) if after_start else self.test_ms)
+        self.conductor.standstills += 1
+        try:
+            latest_ms = await asyncio.wrap_future(latest)
+        finally:
+            self.conductor.standstills -= 1
+        await self._sleep_ms(latest_ms - self.test_ms)
+
+    async def _sleep_ms(self, ms: int) -> None:
+        await asyncio.sleep(ms / 1000)

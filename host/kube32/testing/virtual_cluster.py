@@ -1,0 +1,94 @@
+"""The temporary cluster of a test in virtual time, with its pin history."""
+
+import asyncio
+import signal
+from collections.abc import Mapping
+from datetime import tzinfo
+from typing import Self, override
+
+from kube32.console.errors import UserError
+from kube32.model.objects import Obj
+from kube32.system import virtual_time
+from kube32.testing.cluster import NAME, TemporaryCluster
+from kube32.testing.history.pins import PinHistory
+from kube32.testing.timing.meeting import Meeting
+from kube32.testing.timing.timeline import FIRST_DATE_MS
+from kube32.testing.timing.virtual import VirtualTime
+
+_LOOK_S = 0.05
+_STOP_S = 120
+_CONTROL_PLANE_START_MS = 30_000
+
+
+class VirtualCluster(TemporaryCluster):
+    """`meeting` is shared with the other cluster of the test."""
+
+    time: VirtualTime
+
+    def __init__(self, meeting: Meeting, *options: str) -> None:
+        super().__init__(*options)
+        self.time = VirtualTime(meeting)
+
+    @override
+    async def __aenter__(self) -> Self:
+        await super().__aenter__()
+        file = self._folder / "pins.txt"
+        self._history = PinHistory(file, self.time.timeline)
+        self.time.before_pause = lambda: self._history.open_all(self.time.conductor.now_ms)
+        self._environment["KUBE32_PIN_HISTORY"] = str(file)
+        self._environment[virtual_time.VARIABLE] = self.time.conductor.address
+        return self
+
+    def name_pins(
+        self, node: str, devices: Mapping[str, Obj], homes: Mapping[str, str], zone: tzinfo
+    ) -> None:
+        """As PinHistory.name_pins. The history has its times in `zone`."""
+        self._history.name_pins(node, devices, homes)
+        self.time.timeline.zone = zone
+
+    def history(self) -> PinHistory:
+        """The changes until now."""
+        self._history.update(self.time.conductor.now_ms)
+        return self._history
+
+    @override
+    async def start(self) -> None:
+        await super().start()
+        if not set(self._running().values()) <= self.time.conductor.pids:
+            raise UserError("advance and stays need the k32node of this release; update KUBE32_K32NODE")
+
+    @override
+    async def start_control_plane(self) -> None:
+        """It takes a fixed time, although a process starts at the computer's pace."""
+        begun_ms = self.time.test_ms
+        await super().start_control_plane()
+        await asyncio.sleep((begun_ms - self.time.test_ms) % _CONTROL_PLANE_START_MS / 1000)
+
+    @override
+    async def _run(self, *arguments: str) -> None:
+        await self.time.command(super()._run(*arguments))
+
+    @override
+    async def _stop(self, name: str) -> None:
+        """As `kube32-sim stop`, before whose signal the pods would run for a varying time."""
+        running = self._running()
+        members = [other for other in running if name == NAME != other]
+        for node in [name, *members] if "--control-plane" in self._options else [*members, name]:
+            self._signal(running[node], signal.SIGTERM)
+            async with asyncio.timeout(_STOP_S):
+                while running[node] in self.time.conductor.pids:  # noqa: ASYNC110
+                    await asyncio.sleep(_LOOK_S)
+            self._wait_for_exit(node)
+
+    @override
+    def _signal(self, pid: int, number: int) -> None:
+        self.time.conductor.expect_exit(pid)
+        super()._signal(pid, number)
+
+    @override
+    def _default_date_s(self) -> float:
+        return (FIRST_DATE_MS + self.time.test_ms) / 1000
+
+    @override
+    def _shift_date(self, shift_ms: int) -> None:
+        self.time.shift_date(shift_ms)
