@@ -24,7 +24,7 @@ class NodeClock(ClockSelector):
 
     def __init__(self, port: int, token: int, rules: Rules) -> None:
         super().__init__(0)
-        self.threads = Threads(self, rules, self._fail)
+        self.threads = Threads(self, rules, self._fail, self._limit_ms)
         self.before_reports: list[Callable[[], object]] = []
         """For models that catch up with the clock only when they are asked."""
         self.has_traffic = False
@@ -32,6 +32,7 @@ class NodeClock(ClockSelector):
         self._rules = rules
         self._events = bytearray()
         self._logged_bytes = 0
+        self._timer_ms = 0
         self._draws = self._draws_at_ms = 0
         runner = socket.create_connection((protocol.HOST, port))
         runner.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
@@ -73,26 +74,29 @@ class NodeClock(ClockSelector):
             self._events += Published(self.now_ms, namespace, topic, payload).packed()
 
     def run_until(self, timer_ms: int) -> Ready:
-        self.has_callbacks = False
-        must_poll = True
+        self.has_callbacks, self._timer_ms = False, timer_ms
         while True:
-            due_ms = min(timer_ms, self.threads.run())
-            if (must_poll or self.has_traffic) and (ready := self.sockets.select(0)):
+            if ready := self.sockets.select(0):
                 self.has_traffic = True  # reading makes room for a sender
                 return ready
+            due_ms = min(timer_ms, self.threads.run())
             if self.has_callbacks or self.now_ms >= timer_ms:
                 return []
-            has_logged = self._logged_bytes >= self._rules.log_bytes
-            must_poll = self.has_traffic or has_logged or due_ms > self._turn.until_ms
-            if not must_poll:
+            if due_ms <= self._limit_ms():
                 self.now_ms = due_ms
-            elif self.has_traffic and DELIVERY_S and (ready := self.sockets.select(DELIVERY_S)):
+            elif self.has_traffic and (ready := self.sockets.select(DELIVERY_S)):
                 return ready
             else:
-                self._report(due_ms, has_logged)
+                self._report(due_ms)
                 self._take_turn()
 
-    def _report(self, due_ms: int, has_logged: bool) -> None:
+    def _limit_ms(self) -> int:
+        """How far the clock may move before the loop or another process must run."""
+        must_stay = self.has_callbacks or self.has_traffic or self._logged_bytes >= self._rules.log_bytes
+        return self.now_ms if must_stay else min(self._timer_ms, self._turn.until_ms)
+
+    def _report(self, due_ms: int) -> None:
+        has_logged = self._logged_bytes >= self._rules.log_bytes
         for catch_up in self.before_reports:
             catch_up()
         report = Report(self.now_ms, due_ms, self.has_traffic, has_logged, 0, len(self._events))

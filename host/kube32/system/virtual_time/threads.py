@@ -1,6 +1,6 @@
 """Runs the threads of a node's pods one at a time, in a fixed order.
 
-The event loop's thread gives one its turn, and waits until it waits. So nothing here needs a lock.
+A thread that waits passes the turn to the next one, and the last back to the event loop. So nothing here needs a lock.
 """
 
 import heapq
@@ -48,9 +48,16 @@ class _Thread:
 
 
 class Threads:
-    """`fail` gets a fault and the name of its pod."""
+    """`fail` gets a fault and the name of its pod. The threads may move the clock up to the time that `limit` gives."""
 
-    def __init__(self, clock: ClockSelector, rules: Rules, fail: Callable[[Fault, str], NoReturn]) -> None:
+    def __init__(
+        self,
+        clock: ClockSelector,
+        rules: Rules,
+        fail: Callable[[Fault, str], NoReturn],
+        limit: Callable[[], int],
+    ) -> None:
+        self._limit = limit
         self._clock = clock
         self._rules = rules
         self._fail = fail
@@ -76,7 +83,7 @@ class Threads:
             try:
                 target()
             finally:
-                self._turn_over.release()
+                self._pass_turn()
 
         threading.Thread(target=main, name=name, daemon=True).start()
         self._runnable.append(thread)
@@ -98,7 +105,7 @@ class Threads:
         thread.wait = next(self._waits)
         if most_ms is not None:
             heapq.heappush(self._sleepers, (self._clock.now_ms + most_ms, thread.wait, thread))
-        self._turn_over.release()
+        self._pass_turn()
         thread.gate.acquire()
 
     def note_clock_read(self) -> None:
@@ -116,34 +123,49 @@ class Threads:
             self._fail(Fault.BUSY_WAIT, thread.pod)
         self.park(1)
 
-    # --- for the event loop's thread ---
+    def _pass_turn(self) -> None:
+        due_ms = self._wake_sleepers()
+        if not self._runnable and due_ms <= self._limit():
+            self._clock.now_ms = due_ms
+            self._wake_sleepers()
+        if self._runnable:
+            self._give_turn()
+        else:
+            self._turn_over.release()
 
-    def run(self) -> int:
-        """Runs the threads until all wait. Returns the time at which the first of them wakes by itself."""
+    def _wake_sleepers(self) -> int:
+        """Returns the time of the next one."""
         sleepers, now_ms = self._sleepers, self._clock.now_ms
-        while True:
-            while sleepers and (sleepers[0][0] <= now_ms or sleepers[0][1] != sleepers[0][2].wait):
-                _, wait, thread = heapq.heappop(sleepers)
-                if wait == thread.wait:
-                    self.wake(thread)
-            if not self._runnable:
-                return sleepers[0][0] if sleepers else NEVER
-            while self._runnable:
-                self._give_turn(self._runnable.popleft(), now_ms)
+        while sleepers and (sleepers[0][0] <= now_ms or sleepers[0][1] != sleepers[0][2].wait):
+            _, wait, thread = heapq.heappop(sleepers)
+            if wait == thread.wait:
+                self.wake(thread)
+        return sleepers[0][0] if sleepers else NEVER
 
-    def _give_turn(self, thread: _Thread, now_ms: int) -> None:
+    def _give_turn(self) -> None:
+        thread, now_ms = self._runnable.popleft(), self._clock.now_ms
         self._turns = self._turns + 1 if now_ms == self._turns_at_ms else 0
         self._turns_at_ms = now_ms
         if self._turns >= self._rules.stuck_calls:
             self._fail(Fault.CALLS, thread.pod)
         self._running, self._reads = thread, 0
         thread.gate.release()
-        if self._turn_over.acquire(timeout=_LOOK_S):
-            return
-        begun_s = time.process_time()
+
+    # --- for the event loop's thread ---
+
+    def run(self) -> int:
+        """Runs the threads until the loop has work. Returns the time at which the first of them wakes by itself."""
+        due_ms = self._wake_sleepers()
+        if not self._runnable:
+            return due_ms
+        self._give_turn()
+        watched, begun_s = None, 0.0
         while not self._turn_over.acquire(timeout=_LOOK_S):
-            if thread.pod and time.process_time() - begun_s > self._rules.stuck_cpu_ms / 1000:
-                self._fail(Fault.COMPUTING, thread.pod)
+            if watched != (turn := (self._turns_at_ms, self._turns)):
+                watched, begun_s = turn, time.process_time()
+            elif self._running.pod and time.process_time() - begun_s > self._rules.stuck_cpu_ms / 1000:
+                self._fail(Fault.COMPUTING, self._running.pod)
+        return self._wake_sleepers()
 
 
 class _Event:
