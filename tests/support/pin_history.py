@@ -28,9 +28,9 @@ class PinChanges:
             self._read()
             return sorted(self._changes[node, pin], key=lambda change: change.at_s)
 
-    def cut_power(self, node, process):
+    def cut_power(self, node, process, now=time.monotonic):
         """Kills a node, which cannot record that its pins float from then on."""
-        killed_s = time.monotonic()
+        killed_s = now()
         process.kill()
         process.wait()
         with self._lock:

@@ -1,9 +1,8 @@
 """Plays a batch of scenarios side by side in a new cluster."""
 
-import time
-from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, closing
 from dataclasses import dataclass
+from functools import partial
 
 from kube32.contract import LIMITS
 from kube32.contract.hardware import HARDWARE_LIMITS
@@ -18,8 +17,6 @@ _DEPLOYS_AT_ONCE = 3
 
 @dataclass
 class Verdict:
-    """A scenario is `inconclusive` if it has met a violation that a stalled node could explain."""
-
     outcome: str
     changes: int
     steps: int = 0
@@ -28,13 +25,12 @@ class Verdict:
 
 def play_batch(folder, kind, rounds):
     """Yields a verdict for each scenario. A project whose scenario has not passed sits the later rounds out."""
-    with closing(Site(folder, kind, NODES, long_leases=not rounds[-1].is_long)) as site:
+    with closing(Site(folder, kind, NODES)) as site:
         site.power_on(NODES)
         earlier = dict.fromkeys(scenario.project.name for scenario in rounds[0].scenarios)
         for number, each in enumerate(rounds, 1):
             scenarios = {scenario.project.name: scenario for scenario in each.scenarios}
             players = [Player(site, scenarios[name], player) for name, player in earlier.items()]
-            site.stalls.clear()
             with ExitStack() as clients:
                 for player in players:
                     clients.enter_context(closing(player.client))
@@ -58,10 +54,12 @@ def _play_round(site, plan, players):
                     player.check_for_traps()
                     raise
             except (ViolationError, NoResponseError) as error:
-                errors[player] = error, time.monotonic()
+                errors[player] = error, site.clock.now()
 
-        with ThreadPoolExecutor(at_once) as pool:
-            list(pool.map(attempt, [player for player in players if player not in errors]))
+        site.clock.side_by_side(
+            [partial(attempt, player) for player in players if player not in errors], at_once
+        )
+        assert not site.clock.faults
 
     def play_first_phase(player):
         player.begin()
@@ -72,20 +70,18 @@ def _play_round(site, plan, players):
         player.after_cut(plan.cut, cut_s)
         player.play(player.scenario.phases[1])
 
-    with site.watching_for_stalls():
-        each(Player.deploy, _DEPLOYS_AT_ONCE)
-        each(play_first_phase)
-        # After many changes, the firmware delays saving its outputs.
-        busy_s = [player.settled_s for player in players if any(o.restore for o in player.project.outputs)]
-        saved_s = max(busy_s, default=0) + site.is_firmware * HARDWARE_LIMITS.save_interval_ms / 1000 + 1
-        time.sleep(max(0, saved_s - time.monotonic()))
-        each(lambda player: player.before_cut(plan.cut))
+    each(Player.deploy, _DEPLOYS_AT_ONCE)
+    each(play_first_phase)
+    # After many changes, the firmware delays saving its outputs.
+    busy_s = [player.settled_s for player in players if any(o.restore for o in player.project.outputs)]
+    saved_s = max(busy_s, default=0) + site.is_firmware * HARDWARE_LIMITS.save_interval_ms / 1000 + 1
+    site.clock.sleep(max(0, saved_s - site.clock.now()))
+    each(lambda player: player.before_cut(plan.cut))
     site.cut_power(plan.cut)
-    cut_s = time.monotonic()
-    time.sleep(2 * LIMITS.node_lost_ms / 1000 if plan.is_long else 0)
+    cut_s = site.clock.now()
+    site.clock.sleep(2 * LIMITS.node_lost_ms / 1000 if plan.is_long else 0)
     site.power_on(plan.cut)
-    with site.watching_for_stalls():
-        each(play_second_phase)
+    each(play_second_phase)
     return errors
 
 
@@ -98,14 +94,11 @@ def _verdict(site, name, player, problem):
     if problem is None:
         return Verdict("passed", len(changes), sum(map(len, player.scenario.phases)))
     error, at_s = problem
-    has_stalled = any(start_s < at_s and end_s > player.began_s for start_s, end_s in site.stalls)
-    is_violation = isinstance(error, ViolationError) and (error.is_absolute or not has_stalled)
     files = [(player.folder / file).read_text() for file in ("devices.yaml", "rules.yaml")]
-    stalls = [(start_s, f"STALL of {end_s - start_s:.1f} s") for start_s, end_s in site.stalls]
-    lines = sorted(line for line in player.log + _without_fades(changes) + stalls if line[0] <= at_s)
+    lines = sorted(line for line in player.log + _without_fades(changes) if line[0] <= at_s)
     timeline = "".join(f"{when_s - player.log[0][0]:9.4f} {text}\n" for when_s, text in lines)
     story = f"scenario {name} in {site.folder}: {error}\n{''.join(files)}{timeline}"
-    return Verdict("failed" if is_violation else "inconclusive", len(changes), story=story)
+    return Verdict("failed", len(changes), story=story)
 
 
 def _without_fades(changes):

@@ -2,15 +2,11 @@
 
 from itertools import combinations
 
-from tests.e2e.chaos.scenarios.oracle import YES
-
 
 class ViolationError(Exception):
-    """An `absolute` one cannot be explained by a node that was too slow for the rules."""
-
-    def __init__(self, invariant, text, *, is_absolute=False):
+    def __init__(self, invariant, text):
         super().__init__(f"invariant {invariant}: {text}")
-        self.invariant, self.is_absolute = invariant, is_absolute
+        self.invariant = invariant
 
 
 class Judge:
@@ -21,7 +17,6 @@ class Judge:
         self.project, self.pins, self.oracle, self.since_s = project, pins, oracle, since_s
         self.interlock_ends_s = float("inf")
         self._judged = dict.fromkeys(project.outputs, 0)  # how many periods began in earlier steps
-        self._blocked_before = set(project.outputs)
 
     def changes(self, output):
         return [each for each in self.pins.of(output.node, output.pin) if each.at_s >= self.since_s]
@@ -56,7 +51,6 @@ class Judge:
             if due := self._due(output, is_lit=output in lit, has_risen=count > 0):
                 return due
         self._judged = {output: len(each) for output, each in periods.items()}
-        self._blocked_before = {output for output in periods if self.oracle.blocked(output) == YES}
         self.oracle.begin_step(lit)
         return None
 
@@ -67,7 +61,7 @@ class Judge:
                     start_s, end_s = max(one[0], other[0]), min(one[1], other[1])
                     if start_s < min(end_s, self.interlock_ends_s):
                         text = f"{first} and {second} were on together"
-                        raise ViolationError(3, text, is_absolute=True)
+                        raise ViolationError(3, text)
 
     def _check_rises(self, output, count):
         oracle, allowed = self.oracle, self.oracle.single_rises[output]
@@ -76,8 +70,7 @@ class Judge:
         if allowed:
             raise ViolationError(5, f"{output} turned on {count} times, with a reason for {allowed}")
         invariant, why = oracle.why_off(output)
-        is_blocked = output in self._blocked_before and oracle.blocked(output) == YES
-        raise ViolationError(invariant, f"{output} turned on although {why}", is_absolute=is_blocked)
+        raise ViolationError(invariant, f"{output} turned on although {why}")
 
     def _due(self, output, *, is_lit, has_risen):
         oracle = self.oracle

@@ -1,7 +1,5 @@
 """Plays one scenario as its users would, tells the oracle what was acknowledged, and has each step judged."""
 
-import time
-from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from operator import methodcaller as event
 
@@ -12,7 +10,6 @@ from tests.e2e.chaos.scenarios.project import OFF, SHORT_S, ZONE_S, Command
 from tests.e2e.chaos.scenarios.site import Client
 from tests.e2e.support.desk import CORE, DEVICES
 from tests.patience import PATIENCE_S
-from tests.support.waiting import poll
 
 # For a pin to follow what the rules have already read. They repeat a lost command within 20 s.
 REACTION_S = 30
@@ -32,11 +29,11 @@ class Player:
     def __init__(self, site, scenario, earlier=None):
         """`earlier` has played the project's previous scenario. Without it, the project is not yet deployed."""
         self.site, self.scenario, self.project = site, scenario, scenario.project
-        self.client = Client(site.cluster)
+        self.client, self.clock = Client(site), site.clock
         self.is_new = earlier is None
         self.oracle = Oracle(self.project)
         self.judge = Judge(self.project, site.pins, self.oracle, earlier.settled_s if earlier else 0)
-        self.began_s = self.settled_s = time.monotonic()
+        self.began_s = self.settled_s = self.clock.now()
         self.flags = {flag.name: flag.initial for flag in self.project.flags}
         self.folder = site.folder / self.project.name
         self.log = []
@@ -46,7 +43,7 @@ class Player:
         self._started_s = None  # of the sequence that the power cut interrupts
 
     def note(self, text):
-        self.log.append((time.monotonic(), text))
+        self.log.append((self.clock.now(), text))
 
     def play(self, steps):
         for step in steps:
@@ -63,10 +60,10 @@ class Player:
             ):
                 ends = [status.get(state, {}).get("terminated", {}) for state in ("state", "lastState")]
                 if any(end.get("exitCode") in _TRAPS for end in ends):
-                    raise ViolationError(5, f"{name} has trapped: {ends}", is_absolute=True)
+                    raise ViolationError(5, f"{name} has trapped: {ends}")
 
     def rules_log(self):
-        return self.site.cluster.http("GET", f"{self._rules_pod}/log?tailLines=25")[2].decode()
+        return self.client.exchange("GET", f"{self._rules_pod}/log?tailLines=25")[1].decode()
 
     def _do(self, step):
         return getattr(self, step.name)(*step.arguments) or []
@@ -81,19 +78,19 @@ class Player:
         if reads_drivers and not self._is_paused:
             for output in filter(self.project.blocks_of, self._outputs):
                 self._await_verdict(output)
-        time.sleep(_DWELL_S)
-        deadline_s = time.monotonic() + REACTION_S
+        self.clock.sleep(_DWELL_S)
+        deadline_s = self.clock.now() + REACTION_S
         while True:
-            self.settled_s = time.monotonic()
+            self.settled_s = self.clock.now()
             if not (due := self.judge.conclude()):
                 return
             if self.settled_s > deadline_s:
                 raise due
-            time.sleep(0.05)
+            self.clock.sleep(0.05)
 
     def _await(self, what, check, invariant=5, timeout_s=PATIENCE_S):
         try:
-            return poll(what, check, timeout_s)
+            return self.clock.poll(what, check, timeout_s)
         except AssertionError as error:
             raise ViolationError(invariant, str(error)) from None
 
@@ -146,7 +143,7 @@ class Player:
             return
         self._await_rules()
         rules = [rule for output in outputs for rule in self.project.rules_of(output, "state", "hold")]
-        time.sleep(_POLL_S if any(self.flags[rule.source] for rule in rules) else 1)
+        self.clock.sleep(_POLL_S if any(self.flags[rule.source] for rule in rules) else 1)
         self._await_rules()
 
     def _must(self, method, path, body=None, client=None):
@@ -158,15 +155,15 @@ class Player:
     # --- commands and inputs ---
 
     def command(self, output, command):
-        deadline_s = time.monotonic() + REACTION_S
+        deadline_s = self.clock.now() + REACTION_S
         while not self._is_accepted(output, command, self.client, f"services/{output.device}"):
             if command.verb != "on" or self.oracle.may_refuse_on(output):
                 return [event("refuse_on", output)] if command.verb == "on" else []
-            if time.monotonic() > deadline_s:
+            if self.clock.now() > deadline_s:
                 raise ViolationError(5, f'{output} refuses "on" without a reason')
-            time.sleep(1)
+            self.clock.sleep(1)
         if command.verb == "off" and self.oracle.held_against_people(output) == YES:
-            time.sleep(_POLL_S)
+            self.clock.sleep(_POLL_S)
             if self.judge.rises(output):
                 raise ViolationError(4, f'"off" for {output} was acknowledged, and then undone by a hold')
             raise ViolationError(5, f'"off" has ended a hold of {output} that has no override')
@@ -176,9 +173,9 @@ class Player:
         status, answer = client.send("POST", f"{CORE}/{target}/proxy/{output.path}", command.request)
         self.note(f"  {output} {command}: {status} {answer.get('error') or answer.get('reason', '')}")
         if status == 202:
-            deadline_s = time.monotonic() + REACTION_S
-            while answer.get("reason", "waiting") == "waiting" and time.monotonic() < deadline_s:
-                time.sleep(0.05)
+            deadline_s = self.clock.now() + REACTION_S
+            while answer.get("reason", "waiting") == "waiting" and self.clock.now() < deadline_s:
+                self.clock.sleep(0.05)
                 answer = client.get(f"{CORE}/{target}/proxy/{output.path}")
             self.note(f"  {output}: {answer.get('reason')}")
             return answer.get("reason") != "no_arbiter"
@@ -195,14 +192,14 @@ class Player:
                 return [event("command", output, command)]
             return [event("refuse_on", output)] if command.verb == "on" else []
 
-        with closing(Client(self.site.cluster)) as other, ThreadPoolExecutor(1) as pool:
+        def do_second():
+            return send(second, self.client, "services/{}") if second.name == "command" else self._do(second)
+
+        with closing(Client(self.site)) as other:
             other.get("/version")  # connects
-            sent = pool.submit(send, first, other, "pods/{}-driver")
-            if second.name == "command":
-                second_events = send(second, self.client, "services/{}")
-            else:
-                second_events = self._do(second)
-            first_events = sent.result()
+            first_events, second_events = self.clock.side_by_side(
+                [lambda: send(first, other, "pods/{}-driver"), do_second]
+            )
         self.oracle.play(first_events + second_events, second_events + first_events)
         return [event("excuse", *self.project.outputs)]
 
@@ -221,10 +218,10 @@ class Player:
         path = f"/api/v1/nodes/{button.node}/proxy/hardware/pulses/{button.pin}"
         self._must("PUT", path, b"low 1 150000 200000")
         if before is None:
-            time.sleep(_PAUSE_S)
+            self.clock.sleep(_PAUSE_S)
             return []
         names = [rule.name for rule in self.project.rules if rule.source == button.name]
-        time.sleep(0.25)
+        self.clock.sleep(0.25)
 
         def has_fired():
             rules = self._rules()
@@ -248,18 +245,18 @@ class Player:
 
     def start_fade(self, rule):
         events = self.start(rule)
-        time.sleep(SHORT_S)
+        self.clock.sleep(SHORT_S)
         self._await_last_action(rule)
         return events
 
     def run_zones(self, rule, *interruptions):
         first, second = rule.outputs
-        began_s = time.monotonic()
+        began_s = self.clock.now()
         self.oracle.play(self.start(rule))
         is_second_closed = not self.oracle.may_be_on(second)
         events = [each for step in interruptions for each in self._do(step)]
-        is_in_time = time.monotonic() - began_s < _IN_TIME_S
-        time.sleep(max(0, began_s + ZONE_S + _DWELL_S - time.monotonic()))
+        is_in_time = self.clock.now() - began_s < _IN_TIME_S
+        self.clock.sleep(max(0, began_s + ZONE_S + _DWELL_S - self.clock.now()))
         self._await_last_action(rule)
         end = [event("end_wait", rule)]
         self.oracle.play(events + end, *[] if is_in_time else [end + events + end])
@@ -284,7 +281,7 @@ class Player:
         return [event("pause")]
 
     def outlast_renewals(self):
-        time.sleep(_RENEWAL_S + 2)
+        self.clock.sleep(_RENEWAL_S + 2)
         return [event("outlast_renewals")]
 
     def resume(self):
@@ -333,7 +330,7 @@ class Player:
         self.note("deploy" if self.is_new else "rules apply")
         if self.project.may_be_refused:
             self.project.write(self.folder, is_explicit=False)
-            printed = self.site.cluster.cli(*words, code=None)
+            printed = self.site.cli(*words, code=None)
             is_refused = not self.client.get(self._rules_pod)
             self.note(f"  {'refused' if is_refused else 'accepted'}: {printed.strip().splitlines()[-1]}")
             if not is_refused:
@@ -343,12 +340,12 @@ class Player:
 
     def _cli(self, *words):
         try:
-            self.site.cluster.cli(*words)
+            self.site.cli(*words)
         except AssertionError as error:
             raise ViolationError(5, str(error)) from None
 
     def begin(self):
-        self.began_s = time.monotonic()
+        self.began_s = self.clock.now()
         self._await_recovery([])
         self.oracle.play([event("deploy" if self.is_new else "apply_rules", dict(self.flags))])
         self._settle()
@@ -360,7 +357,7 @@ class Player:
             self._settle()
         if self.scenario.under_way and not self._is_paused:
             self.note(f"start({self.scenario.under_way.name})")
-            self._started_s = time.monotonic()
+            self._started_s = self.clock.now()
             self.oracle.play(self.start(self.scenario.under_way), [])
 
     def after_cut(self, nodes, cut_s):
@@ -382,7 +379,7 @@ class Player:
             self.oracle.play(events)
         else:
             rule = self.scenario.under_way
-            time.sleep(max(0, self._started_s + ZONE_S + _DWELL_S - time.monotonic()))
+            self.clock.sleep(max(0, self._started_s + ZONE_S + _DWELL_S - self.clock.now()))
             self._await_last_action(rule)
             end = [event("end_wait", rule)]
             if is_local and has_lost_rules and cut_s - self._started_s < _IN_TIME_S:
@@ -394,7 +391,7 @@ class Player:
 
     def delete_rules(self):
         self.check_for_traps()
-        self.judge.interlock_ends_s = time.monotonic()
+        self.judge.interlock_ends_s = self.clock.now()
         self._cli("rules", "delete", self.project.name)
         self._has_rules = False
         return [event("delete_rules")]

@@ -1,23 +1,18 @@
 """A cluster of devkits that record their pin changes, and the clients of its API."""
 
-import http.client
 import json
-import select
-import threading
-import time
-from contextlib import closing, contextmanager, suppress
+from contextlib import suppress
 
 import pytest
 
+from kube32.client.http import HttpTransport
+from kube32.client.transport import TransportError
 from kube32.hardware.history import VARIABLE
+from kube32.system import virtual_time
 from tests.conftest import SimCluster, node_program, own_port
+from tests.e2e.chaos.scenarios.clock import Clock
 from tests.patience import PATIENCE_S
 from tests.support.pin_history import PinChanges
-from tests.support.waiting import poll
-
-# The rules give up a call after 2 s, and then apply their failsafes.
-_STALL_S = 1.7
-_PROBE_S = 0.5
 
 
 class NoResponseError(Exception):
@@ -27,18 +22,21 @@ class NoResponseError(Exception):
 class Client:
     """One connection to the API server, for one thread at a time."""
 
-    def __init__(self, cluster):
-        host, port, token, context = cluster.access
-        self._connection = http.client.HTTPSConnection(host, port, context=context, timeout=PATIENCE_S)
-        self._headers = {"Authorization": f"Bearer {token}"}
+    def __init__(self, site):
+        host, port, token, context = site.cluster.access
+        self._clock = site.clock
+        self._transport = HttpTransport(f"https://{host}:{port}", ssl_context=context, token=token)
 
     def close(self):
-        self._connection.close()
+        self._clock.wait(self._transport.close())
 
     def send(self, method, path, body=None):
         """The status and the JSON of the response. It waits while a board's API server is full."""
         data = json.dumps(body).encode() if isinstance(body, dict) else body
-        return poll(path, lambda: (got := self._exchange(method, path, data))[0] != 429 and got)
+        status, answer = self._clock.poll(
+            path, lambda: (got := self.exchange(method, path, data))[0] != 429 and got
+        )
+        return status, json.loads(answer) if answer.startswith(b"{") else {}
 
     def get(self, path):
         """The JSON of a successful response, or else {}."""
@@ -47,40 +45,48 @@ class Client:
             return answer if status == 200 else {}
         return {}
 
-    def _exchange(self, method, path, data):
-        connection = self._connection
-        if connection.sock and select.select([connection.sock], [], [], 0)[0]:  # closed by the server
-            connection.close()
+    def exchange(self, method, path, data=None):
+        """The status and the body of the response."""
+
+        async def exchange():
+            async with await self._transport.send(method, path, body=data, timeout_s=PATIENCE_S) as response:
+                return response.status, await response.read()
+
         try:
-            connection.request(method, path, data, self._headers)
-            response = connection.getresponse()
-            answer = response.read()
-        except (OSError, http.client.HTTPException) as error:
-            connection.close()
+            return self._clock.wait(exchange())
+        except (TransportError, TimeoutError) as error:
             raise NoResponseError(f"{method} {path}: {error!r}") from error
-        return response.status, json.loads(answer) if answer.startswith(b"{") else {}
 
 
 class Site:
-    """The first node is the control plane. `stalls` has the periods in which a node was found to be too slow."""
+    """The first node is the control plane. All run in virtual time."""
 
-    def __init__(self, folder, kind, nodes, *, long_leases):
+    def __init__(self, folder, kind, nodes):
         self.folder, self.is_firmware, self.nodes = folder, kind == "firmware", nodes
-        self.cluster = SimCluster(folder, long_leases=long_leases, control_plane_kind="simulator")
+        self.cluster = SimCluster(folder, control_plane_kind="simulator", cold=True)
         (folder / "pins.txt").touch()
         self.pins = PinChanges(folder / "pins.txt")
-        self.stalls = []
+        self.clock = Clock()
         self._port = own_port()
 
     def close(self):
+        self.clock.close()
         for process in self.cluster.processes.values():
             process.popen.kill()
             process.popen.wait()
 
+    def cli(self, *words, **options):
+        return self.clock.command(lambda: self.cluster.cli(*words, **options))
+
     def power_on(self, nodes):
         """Returns when they are Ready. At the first start, the workers need the control plane's kubeconfig."""
-        for node in sorted(nodes, key=self.nodes.index):
-            self._start(node, wait=not self.cluster.processes)
+        nodes = sorted(nodes, key=self.nodes.index)
+        if not self.cluster.processes and nodes[1:]:
+            self.power_on([nodes.pop(0)])
+        joins = self.clock.conductor.joins + len(nodes)
+        for node in nodes:
+            self._start(node)
+        self.clock.admit(joins)
         for node in nodes:
             process = self.cluster.processes[node]
 
@@ -88,13 +94,15 @@ class Site:
                 assert process.popen.poll() is None, process.log
                 return (process.folder / "ready.json").exists()
 
-            poll(f"{node} is Ready", is_ready)
+            self.clock.poll(f"{node} is Ready", is_ready)
 
     def cut_power(self, nodes):
         for node in nodes:
-            self.pins.cut_power(node, self.cluster.processes[node].popen)
+            process = self.cluster.processes[node].popen
+            self.clock.conductor.expect_exit(process.pid)
+            self.pins.cut_power(node, process, self.clock.now)
 
-    def _start(self, node, *, wait):
+    def _start(self, node):
         if node == self.nodes[0]:
             role = ["--listen", f"127.0.0.1:{self._port}", "--no-ingress"]
             role += ["--control-plane", "--psram", "8Mi"] if self.is_firmware else []
@@ -104,26 +112,5 @@ class Site:
         program = {"program": node_program()} if self.is_firmware else {}
         with pytest.MonkeyPatch.context() as patch:
             patch.setenv(VARIABLE, str(self.pins.file))
-            self.cluster.start(node, "--hardware", "devkit-octal", *role, keeps=True, wait=wait, **program)
-
-    @contextmanager
-    def watching_for_stalls(self):
-        done = threading.Event()
-        thread = threading.Thread(target=self._probe, args=[done])
-        thread.start()
-        try:
-            yield
-        finally:
-            done.set()
-            thread.join()
-
-    def _probe(self, done):
-        """A round begins with its pause, so that it also notices when this whole computer is stalled."""
-        with closing(Client(self.cluster)) as client:
-            while not done.is_set():
-                began_s = time.monotonic()
-                done.wait(_PROBE_S)
-                for node in self.nodes:
-                    client.get(f"/api/v1/nodes/{node}/proxy/healthz")
-                if time.monotonic() - began_s > _STALL_S:
-                    self.stalls.append((began_s, time.monotonic()))
+            patch.setenv(virtual_time.VARIABLE, self.clock.conductor.address)
+            self.cluster.start(node, "--hardware", "devkit-octal", *role, keeps=True, wait=False, **program)
