@@ -253,8 +253,9 @@ class _WaitCommand(click.Command):
 async def wait(remote: RemoteBoard, kind: str, value: str, timeout: float) -> None:
     """Wait for screen text, a pin level, LED colors or SPI bytes.
 
-    Examples: "text Hello", "pin 2=1", "led ff0000". Text must be on one line of any display, in the built-in
-    font at any size. "strip 4=ff0000" is the first pixel on GPIO 4, and "spi 12=2cf8" bytes sent with that clock pin.
+    Examples: "text Hello", "pin 2=1", "pin 4=27%", "led ff0000". Text must be on one line of any display,
+    in the built-in font at any size. "strip 4=ff0000" is the first pixel on GPIO 4,
+    and "spi 12=2cf8" bytes sent with that clock pin.
     """
     remote.retry_limit_s = timeout
     try:

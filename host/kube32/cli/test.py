@@ -30,6 +30,9 @@ from kube32.formats.user_files import read_once
     metavar="BOARD",
     help=board_help("Like --board, but the firmware is also the control plane."),
 )
+@click.option(
+    "--no-simulator", is_flag=True, help="Run only on the firmware, which advances virtual time faster."
+)
 @click.option("--junit", type=PATH, metavar="FILE", help="Write a JUnit XML report.")
 @click.option(
     "--timeout",
@@ -45,6 +48,7 @@ def run_test(
     junit: Path | None,
     timeout: float | None,
     control_plane: str = "",
+    no_simulator: bool = False,
 ) -> None:
     """Build a project and run its test.yaml in a temporary cluster.
 
@@ -68,7 +72,11 @@ def run_test(
             raise UserError("test creates its own cluster: omit --kubeconfig, --context and --namespace")
         if board and control_plane:
             raise UserError("give either --board or --control-plane")
-        work = prepare(folder, board, control_plane, timeout, results, target.findings, junit)
+        if no_simulator and not (board or control_plane):
+            raise UserError("--no-simulator needs --board or --control-plane")
+        work = prepare(
+            folder, board, control_plane, timeout, results, target.findings, junit, no_simulator=no_simulator
+        )
         return asyncio.run(until_signal(work))
 
     error = "the run was interrupted"

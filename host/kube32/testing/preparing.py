@@ -23,6 +23,8 @@ def prepare(
     results: list[Result],
     findings: Findings,
     junit: Path | None = None,
+    *,
+    no_simulator: bool = False,
 ) -> Awaitable[None]:
     """Returns the run, which adds to `results` and `findings`. At most one of the two boards is given.
 
@@ -51,7 +53,7 @@ def prepare(
                 stale.unlink(missing_ok=True)
     except OSError as error:
         raise UserError(f"{error.filename}: {error.strerror}") from None
-    return run.Run(steps, folder, output, lines, results, findings, junit).everywhere(
+    return run.Run(steps, folder, output, lines, results, findings, junit, no_simulator).everywhere(
         chosen, hardware, bool(control_plane)
     )
 

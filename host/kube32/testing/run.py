@@ -60,6 +60,7 @@ class Run:
     results: list[Result]
     findings: Findings = field(default_factory=Findings)
     junit: Path | None = None
+    no_simulator: bool = False
     _projects: list[Wanted] = field(default_factory=list)
     _pins: list[str] = field(default_factory=list)
     """The options that give a simulated node the project's board."""
@@ -95,6 +96,8 @@ class Run:
             )
         elif board:
             sides.append(_Side("firmware", ["--board", board], ""))
+        if self.no_simulator:
+            del sides[0]
         meeting = Meeting(len(sides))
         try:
             async with asyncio.TaskGroup() as group:
@@ -102,7 +105,7 @@ class Run:
                     group.create_task(self._on(side, meeting))
         except ExceptionGroup as errors:
             raise errors.exceptions[0] from None
-        if board:
+        if len(sides) == len(SIDES):
             self._compare()
         if len(self._histories) == len(SIDES):
             self._compare_pins()
