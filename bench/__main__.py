@@ -38,6 +38,7 @@ from bench import (
     scale,
     snapshot,
     start,
+    virtual_time,
     watches,
 )
 from bench.programs import BenchFailed
@@ -63,6 +64,7 @@ BENCHES: dict[str, Callable[[], Path]] = {
     "hardware": lambda: asyncio.run(hardware.run()),
     "mqtt": lambda: asyncio.run(mqtt.run()),
     "rules": lambda: asyncio.run(rules.run()),
+    "virtual-time": virtual_time.run,
     "page": lambda: asyncio.run(page.run()),
     "alone": lambda: asyncio.run(alone.run()),
     "link": lambda: asyncio.run(link.run()),

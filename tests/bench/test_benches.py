@@ -126,6 +126,16 @@ def test_rules():
 
 
 @pytest.mark.tier("nightly")
+def test_virtual_time():
+    cardputer()
+    figures = outcome("virtual-time").document["results"]  # short runs differ by less than their noise
+    assert [figure["what"] for figure in figures] == [
+        "thermostat, a day on k32node",
+        "thermostat, an hour on the simulator",
+    ]
+
+
+@pytest.mark.tier("nightly")
 def test_page():
     outcome("page").has_or_skips(
         "valgrind", "size of the first load", "instructions of a refresh", "setpoint to pin"
