@@ -103,6 +103,15 @@ def test_the_last_changes_have_their_reasons_and_a_fade_is_one_line(tmp_path):
     ]
 
 
+def test_changes_of_one_instant_keep_their_order(tmp_path):
+    history = recorded(tmp_path / "pins", [(1000, 15, 0), (1000, 15, FULL)])
+    lines = last_changes(history, [Logged(1000, "heat: valve on")], {})
+    assert [line.partition("(GPIO 15) ")[2] for line in lines] == [
+        "low: during test.yaml:3 advance 10s",
+        "high: heat: valve on",
+    ]
+
+
 def test_the_vcd_file_has_bits_vectors_and_open_pins(tmp_path):
     history = recorded(tmp_path / "pins", [(1000, 15, FULL), (1000, 4, 5), (2000, 15, "open")])
     assert waveforms.vcd(history).decode().splitlines()[1:] == [

@@ -29,13 +29,17 @@ class _Row(NamedTuple):
 
 def last_changes(history: PinHistory, rules_log: Sequence[Logged], reasons: Mapping[str, str]) -> list[str]:
     """`reasons` is what the driver of each Device reports now."""
-    rows = [row for pin, changes in history.changes.items() for row in islice(_rows(pin, changes), _SHOWN)]
-    rows.sort(key=lambda row: row.first.at_ms)
+    newest = [list(islice(_rows(pin, changes), _SHOWN)) for pin, changes in history.changes.items()]
+    rows = sorted((row for of_pin in newest for row in reversed(of_pin)), key=lambda row: row.first.at_ms)
+    final = {(row.pin, row.first.at_ms): row for row in rows}
     label, lines = history.timeline.label, []
     for row in rows[-_SHOWN:]:
         device = history.device_of(row.pin)
         is_newest = row.last is history.changes[row.pin][-1]
-        reason = _reason(row.first, device, rules_log, reasons.get(device, "") * is_newest)
+        log = (
+            rules_log if final[row.pin, row.first.at_ms] is row else ()
+        )  # a rule has the last word of its instant
+        reason = _reason(row.first, device, log, reasons.get(device, "") * is_newest)
         state = duty_text(row.last.duty)
         if row.first is not row.last:
             state = f"fades to {state} until {label(row.last.at_ms)}"
