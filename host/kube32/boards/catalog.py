@@ -74,6 +74,11 @@ class Board:
         return self.chip in ESP_CHIPS
 
     @property
+    def runs_native_code(self) -> bool:
+        """Whether its pods run as native code, whose compiler needs PSRAM."""
+        return self.native_code and self.psram_bytes > 0
+
+    @property
     def is_emulated(self) -> bool:
         """Whether its image is for QEMU, whose card is the only Ethernet that the firmware drives."""
         return self.network == "ethernet"

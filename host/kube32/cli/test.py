@@ -33,6 +33,12 @@ from kube32.formats.user_files import read_once
 @click.option(
     "--no-simulator", is_flag=True, help="Run only on the firmware, which advances virtual time faster."
 )
+@click.option(
+    "--profile",
+    is_flag=True,
+    help="Print an estimate of the time that each request and tick takes on the chip, and of the "
+    "functions that take it.",
+)
 @click.option("--junit", type=PATH, metavar="FILE", help="Write a JUnit XML report.")
 @click.option(
     "--timeout",
@@ -49,6 +55,7 @@ def run_test(
     timeout: float | None,
     control_plane: str = "",
     no_simulator: bool = False,
+    profile: bool = False,
 ) -> None:
     """Build a project and run its test.yaml in a temporary cluster.
 
@@ -61,9 +68,11 @@ def run_test(
     from kube32.conformance import report
     from kube32.conformance.runner import Result
     from kube32.testing import run
+    from kube32.testing.costs import Costs
     from kube32.testing.preparing import prepare
 
     results: list[Result] = []
+    costs = Costs(is_profile=profile)
 
     @read_once()
     def test() -> int:
@@ -74,8 +83,18 @@ def run_test(
             raise UserError("give either --board or --control-plane")
         if no_simulator and not (board or control_plane):
             raise UserError("--no-simulator needs --board or --control-plane")
+        if no_simulator and profile:
+            raise UserError("--profile counts on the simulator: omit --no-simulator")
         work = prepare(
-            folder, board, control_plane, timeout, results, target.findings, junit, no_simulator=no_simulator
+            folder,
+            board,
+            control_plane,
+            timeout,
+            results,
+            target.findings,
+            junit,
+            no_simulator=no_simulator,
+            costs=costs,
         )
         return asyncio.run(until_signal(work))
 
@@ -93,5 +112,7 @@ def run_test(
         raise
     finally:
         write_report(junit, report.junit(results, error, "kube32-test"))
+    if profile:
+        print(costs.profile(), end="\n\n")
     print(run.summary(results))
     raise SystemExit(int(any(result.problems for result in results)))

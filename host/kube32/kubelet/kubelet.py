@@ -34,6 +34,7 @@ from kube32.kubelet.endpoints.storage import StorageEndpoint
 from kube32.kubelet.held import notes
 from kube32.kubelet.held.handover import hand_over
 from kube32.kubelet.held.pods import HeldPods
+from kube32.kubelet.inputs.counting import counting_for
 from kube32.kubelet.inputs.downward import NodeFacts
 from kube32.kubelet.inputs.images import Images
 from kube32.kubelet.inputs.storage import NodeStorage
@@ -252,6 +253,7 @@ class Kubelet:
                 self._data_dir / "modules",
                 self._threads,
                 self._storage,
+                counting_for(self._options.hardware),
             ),
             volumes=Volumes(pods_dir, self._storage, self.name, self._limits),
             channels=channels,

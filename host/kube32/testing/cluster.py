@@ -16,6 +16,7 @@ from kube32.net import mock_log
 from kube32.system import files, processes
 from kube32.system.disk import write_atomic
 from kube32.testing import mock_server
+from kube32.testing.costs import Costs
 from kube32.testing.temporary import Temporary
 from kube32.testing.timing.real import RealTime
 from kube32.testing.world import Clock, Mock
@@ -83,6 +84,10 @@ class TemporaryCluster(Temporary):
         server = await mock_server.start(self._mocks_file)
         self._environment[mock_server.VARIABLE] = str(server.sockets[0].getsockname()[1])
         return server
+
+    def count_costs(self, costs: Costs) -> None:
+        """Has the simulator's nodes record what calls cost. Call it before `start`."""
+        self._environment |= costs.environment(self._folder)
 
     def forbid_unmocked(self) -> None:
         """Has the nodes refuse calls of outside hosts that have no mock."""

@@ -12,6 +12,7 @@ from kube32.operations.source_lines import SourceLines
 from kube32.project.build import build_stripped
 from kube32.project.source import Project
 from kube32.testing import plan, run
+from kube32.testing.costs import Costs
 from kube32.testing.history import waveforms
 
 
@@ -25,6 +26,7 @@ def prepare(
     junit: Path | None = None,
     *,
     no_simulator: bool = False,
+    costs: Costs,
 ) -> Awaitable[None]:
     """Returns the run, which adds to `results` and `findings`. At most one of the two boards is given.
 
@@ -53,7 +55,7 @@ def prepare(
                 stale.unlink(missing_ok=True)
     except OSError as error:
         raise UserError(f"{error.filename}: {error.strerror}") from None
-    return run.Run(steps, folder, output, lines, results, findings, junit, no_simulator).everywhere(
+    return run.Run(steps, folder, output, lines, results, findings, junit, no_simulator, costs).everywhere(
         chosen, hardware, bool(control_plane)
     )
 

@@ -24,6 +24,7 @@ from kube32.operations.source_lines import SourceLines
 from kube32.project.wanted import Wanted
 from kube32.testing import outside, screenshots
 from kube32.testing.cluster import NAME, WORKER, TemporaryCluster
+from kube32.testing.costs import Costs
 from kube32.testing.history import waveforms
 from kube32.testing.history.comparison import first_difference
 from kube32.testing.history.pins import PinHistory
@@ -61,6 +62,7 @@ class Run:
     findings: Findings = field(default_factory=Findings)
     junit: Path | None = None
     no_simulator: bool = False
+    costs: Costs = field(default_factory=Costs)
     _projects: list[Wanted] = field(default_factory=list)
     _pins: list[str] = field(default_factory=list)
     """The options that give a simulated node the project's board."""
@@ -73,6 +75,7 @@ class Run:
         self._projects = read(self.folder, self.plan)
         subject = subject_of(self._projects, NAME, self.lines)  # fails before a cluster starts
         subject.check(self.plan)
+        self.costs.choose_board(hardware or self.plan.hardware)
         pins = self._pins = ["--hardware", hardware] if hardware else []
         second = ["--nodes", "2"] if subject.has_code else []
         is_worker = self.plan.first(lambda action: action == Disruption(STOP)) is not None
@@ -120,6 +123,8 @@ class Run:
                 waveforms.save(history, waveforms.stem_for(side.name, self.output, self.junit))
 
     async def _start(self, nodes: TemporaryCluster, side: _Side) -> None:
+        if side.name == SIDES[0]:
+            nodes.count_costs(self.costs)
         if self.plan.unmocked == FAIL:
             nodes.forbid_unmocked()
         with closing(await nodes.serve_mocks()) if side.needs_mock_server else nullcontext():
@@ -213,12 +218,14 @@ class Run:
                 if steps.nodes.time.fault is None:  # otherwise a node has ended
                     result.problems += await steps.log_tail()
                     await self._add_incidents(steps, result)
+            result.warnings = [*result.warnings, *self.costs.collect(side, step)]
             result.seconds = time.monotonic() - begun
             self._report(result)
         if not has_failed:
             await asyncio.sleep(_LAST_INPUT_S)
             result = Result(f"{side}/exceptions and restarts")
             await self._add_incidents(steps, result)
+            result.warnings += self.costs.collect(side)
             if result.problems or result.warnings:
                 self._report(result)
 

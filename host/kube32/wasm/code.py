@@ -1,8 +1,12 @@
 """A walk over function bodies of our feature set: where each instruction stands. wasmtime has validated them."""
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 
 from kube32.formats import leb128
+from kube32.formats.wasm_module import ModuleInfo
+
+Edit = tuple[int, int, bytes]
+"""The start and end of a part of a function body, and what replaces it."""
 
 _NONE, _LEB, _LEB2, _BLOCK, _BR_TABLE, _SELECT, _BYTE, _F32, _F64, _PREFIX = range(10)
 
@@ -78,6 +82,39 @@ def instructions(data: bytes, start: int, end: int) -> Iterator[tuple[int, int, 
         elif kind != _NONE:
             position = _past_rare(data, position, kind)
         yield op, at, position
+
+
+def edited(body: bytes, edits: Iterable[Edit]) -> bytes:
+    """The body with these edits, which are in order."""
+    out, copied = bytearray(), 0
+    for start, end, replacement in edits:
+        out += body[copied:start] + replacement
+        copied = end
+    return bytes(out + body[copied:])
+
+
+def offset_before(edits: Iterable[Edit], offset: int) -> int:
+    """Where the instruction at `offset` of an edited body was before these edits."""
+    for start, end, replacement in edits:
+        if offset < start + len(replacement):
+            return min(offset, start)
+        offset -= len(replacement) - (end - start)
+    return offset
+
+
+def with_more_locals(
+    body: bytes, info: ModuleInfo, function: int, count: int, kind: bytes
+) -> tuple[Edit, int]:
+    """The edit that gives a body `count` more locals of a type, and the index of the first."""
+    _, first = locals_of(body, 0)
+    groups, position = leb128.read(body, 0)
+    declarations = leb128.encode(groups + 1) + body[position:first] + leb128.encode(count) + kind
+    used = len(info.type_of(function).param_codes)
+    while position < first:
+        declared, position = leb128.read(body, position)
+        used += declared
+        position += 1
+    return (0, first, declarations), used
 
 
 def _past_leb(data: bytes, position: int) -> int:

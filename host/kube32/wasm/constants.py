@@ -7,10 +7,7 @@ from collections.abc import Iterator
 
 from kube32.formats import leb128
 from kube32.formats.wasm_module import ModuleInfo
-from kube32.wasm.code import bodies, instructions, locals_of
-
-_Edit = tuple[int, int, bytes]
-"""The start and end of a part of a function body, and what replaces it."""
+from kube32.wasm.code import Edit, bodies, edited, instructions, offset_before, with_more_locals
 
 _MEMORY, _CODE, _DATA = 5, 10, 11
 _IF, _ELSE, _END, _GET, _SET, _TEE = b"\x04", b"\x05", b"\x0b", b"\x20", b"\x21", b"\x22"
@@ -45,29 +42,20 @@ def lower(sections: dict[int, bytes], info: ModuleInfo) -> None:
 
 
 def _lowered_body(body: bytes, info: ModuleInfo, function: int) -> bytes:
-    out, copied = bytearray(), 0
-    for start, end, replacement in _edits(body, info, function):
-        out += body[copied:start] + replacement
-        copied = end
-    return bytes(out + body[copied:])
+    return edited(body, _edits(body, info, function))
 
 
 def original_offset(body: bytes, info: ModuleInfo, function: int, offset: int) -> int:
     """Where the instruction at `offset` of the lowered body is in `body`."""
-    for start, end, replacement in _edits(body, info, function):
-        if offset < start + len(replacement):
-            return min(offset, start)
-        offset -= len(replacement) - (end - start)
-    return offset
+    return offset_before(_edits(body, info, function), offset)
 
 
-def _edits(body: bytes, info: ModuleInfo, function: int) -> Iterator[_Edit]:
+def _edits(body: bytes, info: ModuleInfo, function: int) -> Iterator[Edit]:
     if info.constants is None or (address := info.constants.offset) is None:
         return
-    _, first = locals_of(body, 0)
-    groups, declarations = leb128.read(body, 0)
-    yield 0, first, leb128.encode(groups + 1) + body[declarations:first] + bytes([_SPARE_LOCALS]) + _I32
-    used = len(info.type_of(function).param_codes) + _local_count(body[declarations:first])
+    declarations, used = with_more_locals(body, info, function, _SPARE_LOCALS, _I32)
+    yield declarations
+    _, first, _ = declarations
     spare = [leb128.encode(used + number) for number in range(_SPARE_LOCALS)]
     known: int | None = None
     for op, start, end in instructions(body, first, len(body)):
@@ -77,15 +65,6 @@ def _edits(body: bytes, info: ModuleInfo, function: int) -> Iterator[_Edit]:
             yield start, end, _copy(address, *spare)
         is_positive_constant = op == _CONST and not body[end - 1] & 0x40
         known = leb128.read(body, start + 1)[0] if is_positive_constant else None
-
-
-def _local_count(declarations: bytes) -> int:
-    total = position = 0
-    while position < len(declarations):
-        count, position = leb128.read(declarations, position)
-        total += count
-        position += 1
-    return total
 
 
 def _load(original: bytes, address: int, pointer: bytes, known: int | None) -> bytes:

@@ -9,7 +9,7 @@ import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from functools import partial
-from typing import Any
+from typing import Any, Self
 
 from wasmtime import TrapCode
 
@@ -149,7 +149,7 @@ class Instance:
         services: HostServices,
         restore: bool = False,
         rules: CallRules | None = None,
-    ) -> "Instance":
+    ) -> Self:
         """A new instance. Its start function is run, unless the instance is to be restored. Compiles the module if
         the cache does not have it.
 

@@ -11,6 +11,7 @@ from kube32.formats import leb128
 from kube32.formats.wasm_module import ModuleInfo
 from kube32.wasm import constants
 from kube32.wasm.code import CODE_SECTION, bodies, locals_of
+from kube32.wasm.costs.counters import Counters
 from kube32.wasm.folded_traps import trapping_offset
 from kube32.wasm.host import Place
 from kube32.wasm.lines import lines_of
@@ -23,7 +24,12 @@ _NAME_CHARACTERS = ABI.limits["symbol_characters"]
 
 
 def places_of(
-    wasm: bytes, info: ModuleInfo, frames: Sequence[Frame], sub_page: bool, trap_code: int | None = None
+    wasm: bytes,
+    info: ModuleInfo,
+    frames: Sequence[Frame],
+    sub_page: bool,
+    trap_code: int | None = None,
+    counters: Counters | None = None,
 ) -> tuple[Place, ...]:
     """The places of a call's frames. `sub_page`: the running code was rewritten for a memory below a page."""
     code = next((s for s in info.sections if s.id == CODE_SECTION), None)
@@ -35,10 +41,14 @@ def places_of(
     for frame in frames:
         nth = frame.function - len(info.imports)
         body, end = next(islice(bodies(wasm, start, start + code.size), nth, None))
-        replaced = _replaced_body(wasm[body:end], others)
+        counted = counters.counted_body(wasm[body:end], info, frame.function) if counters else wasm[body:end]
+        replaced = _replaced_body(counted, others)
         offset = constants.original_offset(replaced, info, frame.function, frame.offset)
+        offset = original_offset(counted, offset, others)
+        if counters:
+            offset = counters.original_offset(wasm[body:end], info, frame.function, offset)
         # A trap without an instruction of its own, such as a first `unreachable`, is reported at the locals.
-        offset = max(original_offset(wasm[body:end], offset, others), locals_of(wasm, body)[1] - body)
+        offset = max(offset, locals_of(wasm, body)[1] - body)
         if frame is frames[0]:
             offset = trapping_offset(wasm[body:end], offset, trap_code)
         where.append(body + offset)

@@ -10,16 +10,21 @@ stay.
 - `memory.grow` asks the node, which may have no memory left: it calls the function in a hidden table, where the node
   puts one of its own.
 - A constant segment becomes a second memory (_constants.py).
+- In a test, counters are added (costs/counters.py).
 """
 
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
+from typing import TYPE_CHECKING
 
 from kube32.contract import K32S
 from kube32.formats import leb128
 from kube32.formats.wasm_module import ModuleInfo
 from kube32.wasm import constants
 from kube32.wasm.code import MEMORY_GROW, MEMORY_SIZE, bodies, instructions, locals_of
+
+if TYPE_CHECKING:
+    from kube32.wasm.costs.counters import Counters
 
 REWRITE_VERSION = 5
 """Part of the cache's key: changes when the same module would be rewritten otherwise."""
@@ -83,11 +88,15 @@ def hidden_exports(info: ModuleInfo) -> Hidden:
     )
 
 
-def rewrite(wasm: bytes, info: ModuleInfo, hidden: Hidden, sub_page: bool) -> bytes:
+def rewrite(
+    wasm: bytes, info: ModuleInfo, hidden: Hidden, sub_page: bool, counters: "Counters | None" = None
+) -> bytes:
     """The rewritten module, without custom sections. `wasm` is valid."""
     sections = {
         s.id: wasm[s.payload_offset : s.payload_offset + s.size] for s in info.sections if s.id in _ORDER
     }
+    if counters:
+        counters.add_to_code(sections, info)
     if sub_page:
         sections[_MEMORY] = _byte_memory(info)
     grows = False
@@ -109,6 +118,8 @@ def rewrite(wasm: bytes, info: ModuleInfo, hidden: Hidden, sub_page: bool) -> by
     if grows:
         entries.append(_entry(hidden.name("r", 0), _KIND_TABLE, len(info.tables)))
     sections[_EXPORT] = _extended(sections.get(_EXPORT), entries)
+    if counters:
+        counters.add_exports(sections, info, hidden)
     out = bytearray(wasm[:8])
     for number in _ORDER:
         if number in sections:

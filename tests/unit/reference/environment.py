@@ -24,6 +24,7 @@ DESCRIPTIONS = {
     "KUBE32_REGISTRY_PASSWORD": "Password or token of `KUBE32_REGISTRY_USER`.",
     "KUBE32_REGISTRY_USER": "User for `kube32-cli push --to`. Default: that of `docker login`.",
     "KUBE32_MDNS": "For tests: an `ADDRESS:PORT` that replaces the mDNS multicast group.",
+    "KUBE32_COSTS": "Internal: how the nodes of `kube32-cli test` count what calls cost on the chip.",
     "KUBE32_MOCKS": "Internal: a file in which `kube32-cli test` stores the responses of its `mock` steps.",
     "KUBE32_MOCKS_PORT": "Internal: the port on which `kube32-cli test` serves its mocks to `k32node`.",
     "KUBE32_NODE_IP": "Internal: `deploy` sets it in a pod with a host port, for Python's `ifconfig`.",

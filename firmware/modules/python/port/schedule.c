@@ -279,7 +279,8 @@ static mp_obj_t continue_thread(Thread *thread, mp_obj_t injected) {
                                                                    : MP_OBJ_NULL;
 }
 
-mp_obj_t run_thread(ThreadId id, mp_obj_t injected) {
+// The export lets `kube32-cli test` tell the code that a time slice interrupts from that of handlers.
+__attribute__((noinline, export_name("py_thread"))) mp_obj_t run_thread(ThreadId id, mp_obj_t injected) {
     Thread *thread = &threads[id], *outer = running;
     running = thread;
     thread->is_wakeable = false;

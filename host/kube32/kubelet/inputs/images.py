@@ -17,6 +17,7 @@ from kube32.client.api import ApiClient, ApiError
 from kube32.contract import NAMES, Limits, resource_of, text
 from kube32.formats.wasm_module import ModuleRefused
 from kube32.kubelet.calls.threads import NodeThreads
+from kube32.kubelet.inputs.counting import Counting, is_built_in
 from kube32.kubelet.inputs.storage import NodeStorage, stored_name
 from kube32.model.images import module_of
 from kube32.model.objects import Obj, annotation, key_of
@@ -49,7 +50,9 @@ class Images:
         cache_dir: Path,
         threads: NodeThreads,
         storage: NodeStorage | None = None,
+        counting: Counting | None = None,
     ) -> None:
+        self.counting = counting
         self._storage = storage
         self._client = client
         self._engine = engine
@@ -65,6 +68,10 @@ class Images:
 
     async def load(self, pod: Obj, container: Obj) -> LoadedModule:
         """Returns a container's module. Raises ImageError if it is missing or refused."""
+        module = await self._module_of(pod, container)
+        return self.counting.module(module) if self.counting and not is_built_in(pod, container) else module
+
+    async def _module_of(self, pod: Obj, container: Obj) -> LoadedModule:
         image = str(container.get("image", ""))
         if not module_of(image):
             message = text.statuses.image_invalid(image=image)
@@ -93,7 +100,8 @@ class Images:
         module = self._loaded.get(digest) or await self._obtain(image, digest)
         try:
             plan = plan_memory(module.info, memory_limit, self._limits)
-            await self._threads.run(module.compiled, plan.sub_page)
+            running = self.counting.module(module) if self.counting else module
+            await self._threads.run(running.compiled, plan.sub_page)
         except ModuleRefused as refused:
             raise _refused_text(str(refused)) from None
         self._loaded[digest] = module

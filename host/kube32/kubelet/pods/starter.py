@@ -33,6 +33,7 @@ from kube32.model.luggage import Config, SavedLog
 from kube32.model.objects import Obj, annotation, labels_of
 from kube32.net.service_call import Caller, ServiceCall
 from kube32.wasm import FileTable, HostServices, Instance, LoadedModule, Mount, PodClock
+from kube32.wasm.costs.instance import CountedInstance
 
 
 @dataclass(slots=True)
@@ -264,7 +265,7 @@ class Starter:
         return lambda call: asyncio.run_coroutine_threadsafe(answer(caller, call), loop)
 
     def _instantiate(self, module: LoadedModule, services: HostServices, restore: bool) -> Instance:
-        return Instance.start(
+        instance = (CountedInstance if module.counters else Instance).start(
             module,
             limits=self._node.limits,
             memory_limit=_memory_limit(self._container()),
@@ -272,6 +273,9 @@ class Starter:
             restore=restore,
             rules=rules_of(self._context.pod, self._node.limits),
         )
+        if isinstance(instance, CountedInstance) and (counting := self._node.images.counting):
+            counting.attach(instance, self._context.pod)
+        return instance
 
     def _settings(self, instance: Instance, held: list[HeldEvent]) -> RunSettings:
         pod, limits = self._context.pod, self._node.limits

@@ -195,9 +195,9 @@ async def test_a_preload_compiles_the_module_for_the_pods_memory_limit(
 ) -> None:
     compiled, real = [], Engine.compile
 
-    def compile_and_count(self, wasm, info, hidden, sub_page):
+    def compile_and_count(self, wasm, info, *others):
         compiled.append(info.digest)
-        return real(self, wasm, info, hidden, sub_page)
+        return real(self, wasm, info, *others)
 
     monkeypatch.setattr(Engine, "compile", compile_and_count)
     node = await bench.node()
