@@ -248,7 +248,7 @@ std::string Commands::answer(std::string_view line) {
         }
     }
     if (command == restart || command == forced_restart) {
-        restarts_ = true;
+        want_restart();
         return words(text::console::ok, restart);
     }
     const size_t colon = command.find(':');

@@ -5,6 +5,7 @@
 #include "improv.hpp"
 #include "machine.hpp"
 
+#include "kube32/base/interrupts.hpp"
 #include "kube32/generated/names.hpp"
 #include "role.hpp"
 
@@ -50,9 +51,15 @@ class Commands {
     void note_hardware(hardware::Board *board) { hardware_ = board; }
     // Whether the node is to start anew.
     bool is_restart_wanted() const { return restarts_; }
-    void want_restart() { restarts_ = true; }
+    void want_restart() {
+        restarts_ = true;
+        interrupts::raise(interrupts::stop);
+    }
     // The same, but its pods go on elsewhere first: nobody knows yet how the next start will be.
-    void want_departure() { restarts_ = departs_ = true; }
+    void want_departure() {
+        departs_ = true;
+        want_restart();
+    }
     bool is_departure_wanted() const { return departs_; }
 
   private:

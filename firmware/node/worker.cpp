@@ -9,6 +9,7 @@
 
 #include "kube32/async/signal.hpp"
 #include "kube32/async/tasks.hpp"
+#include "kube32/async/wait_for.hpp"
 #include "kube32/base/words.hpp"
 #include "kube32/generated/board.hpp"
 #include "kube32/generated/limits.hpp"
@@ -27,6 +28,7 @@ namespace kube32::node {
 namespace {
 
 constexpr uint32_t worker_look_ms = 50;
+constexpr uint32_t link_report_ms = 1000; // as often as the supervisor looks
 constexpr uint32_t settings_look_ms = 500;
 constexpr uint32_t address_look_ms = 100;
 constexpr uint32_t first_retry_s = 1;
@@ -116,6 +118,22 @@ void note_obstacle(const Options &options, const kubelet::Kubelet &kubelet, Comm
     }
 }
 
+async::Task<void> wait_until_over(async::Loop &loop, const kubelet::Kubelet &kubelet, Machine &machine,
+                                  const Commands &commands) {
+    struct Stop final : async::Waiter {
+        explicit Stop(async::Loop &events) : is_wanted(events) {}
+        void wake() override { is_wanted.set(); }
+        async::Signal is_wanted;
+    } stop(loop);
+    loop.listen(interrupts::stop, stop);
+    while (!is_over(machine, commands)) {
+        machine.heard(kubelet.renewed_ms());
+        co_await async::wait_for(loop, stop.is_wanted, loop.until_beat(link_report_ms));
+        stop.is_wanted.clear();
+        loop.listen(interrupts::stop, stop);
+    }
+}
+
 // Not part of `run`, whose frame would keep the copy for good.
 void announce_ready(const Options &options, const kubelet::Kubelet &kubelet, Machine &machine) {
     Options now = options;
@@ -147,10 +165,7 @@ async::Task<void> run(async::Loop &loop, const Options &options, kubelet::Kubele
         node_log::add(text::board::ready.text);
         announce_ready(options, kubelet, machine);
     }
-    while (!is_over(machine, commands)) {
-        machine.heard(kubelet.renewed_ms());
-        co_await loop.sleep(worker_look_ms);
-    }
+    co_await wait_until_over(loop, kubelet, machine, commands);
     // Pods stay on a node that restarts at once, and on one whose control plane stops with it.
     if ((machine.stops() > 0 && options.kubelet_pipe == nullptr) || commands.is_departure_wanted()) {
         co_await leave(loop, kubelet, machine);

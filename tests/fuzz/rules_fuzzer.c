@@ -26,6 +26,15 @@ int64_t k32_time_ms(void) {
     return pod_ms;
 }
 
+void k32_idle_until(uint32_t time_ms) {
+    (void)time_ms;
+}
+
+int32_t k32_pod_serial(const char *name, uint32_t length) {
+    check_output(name, length);
+    return 0;
+}
+
 int64_t k32_unix_time_ms(void) {
     return wall_ms ? wall_ms + pod_ms : 0;
 }

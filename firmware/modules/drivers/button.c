@@ -69,7 +69,9 @@ K32_EXPORT("k32_init") int32_t k32_init(void) {
 // After a change it asks for another tick, because the node may have recorded more.
 K32_EXPORT("k32_tick") int32_t k32_tick(uint32_t argument) {
     (void)argument;
-    uint32_t now_ms = (uint32_t)k32_time_ms();
+    const uint64_t start_ms = k32_time_ms();
+    const uint32_t now_ms = start_ms;
+    work_at_ms = 0;
     int32_t level = esp32_gpio_read(pin);
     int is_retry_due = is_refused && now_ms - published_ms >= RETRY_MS;
     if (level < 0) {
@@ -95,5 +97,7 @@ K32_EXPORT("k32_tick") int32_t k32_tick(uint32_t argument) {
         published_ms = now_ms;
         is_refused = publish();
     }
+    if (node_debounces && !has_changed && !is_refused) // the node wakes it for an edge
+        rest_until(report_ms ? start_ms + (published_ms + report_ms - now_ms) : UINT64_MAX);
     return has_changed;
 }

@@ -72,6 +72,27 @@ COMMON static uint32_t out_length;
 
 #define NOINLINE __attribute__((noinline, unused))
 
+#if defined(CONTRACT_ACTIONS) && !defined(HAS_LIVE_READINGS)
+#include "idle.h"
+
+// When a built-in driver next needs a tick.
+COMMON static uint64_t work_at_ms;
+
+// Tells that to the node. A time that has passed skips no tick.
+NOINLINE static void rest_until(uint64_t at_ms) {
+    enum { LONGEST_REST_MS = 3600000 };
+    const uint64_t now_ms = k32_time_ms();
+    work_at_ms = at_ms;
+    idle_until(at_ms < now_ms ? now_ms : at_ms - now_ms > LONGEST_REST_MS ? now_ms + LONGEST_REST_MS : at_ms);
+}
+#else
+#define rest_until(at_ms) (void)0
+#endif
+#ifndef REST_AFTER_REQUEST
+// A GET changes nothing, and its readings last until the next call.
+#define REST_AFTER_REQUEST(is_get) rest_until(is_get ? work_at_ms : 0)
+#endif
+
 NOINLINE static void put(const char *text) {
     while (*text && out_length < sizeof out)
         out[out_length++] = *text++;
@@ -430,6 +451,7 @@ K32_EXPORT("k32_handle") int32_t k32_handle(uint32_t block, uint32_t length) {
         if (!status)
             status = refusal ? 400 : DEVICE_FAILURE ? 503 : 200;
         put_report(refusal ? refusal : DEVICE_FAILURE, refusal ? WITH_UPTIME : WITH_WIRING);
+        REST_AFTER_REQUEST(text_is(request.method, "GET"));
     }
     answer_begin(status, "application/json");
     k32_resp_write(out, out_length);

@@ -132,6 +132,7 @@ K32_EXPORT("k32_tick") int32_t k32_tick(uint32_t argument) {
     (void)argument;
     if ((uint64_t)k32_time_ms() >= update_at_ms)
         update();
+    rest_until(update_at_ms);
     return 0;
 }
 

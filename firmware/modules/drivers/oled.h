@@ -161,6 +161,7 @@ int32_t k32_event(const char *topic, uint32_t topic_length, const char *data, ui
     cut(&device, '.');
     take_report(device, (Text){data, length});
     draw();
+    work_at_ms = 0;
     return 0;
 }
 
@@ -188,6 +189,11 @@ K32_EXPORT("k32_tick") int32_t k32_tick(uint32_t argument) {
     } else if (has_new_time && !failure) {
         draw();
     }
+    uint64_t next_ms = message_end_ms && message_end_ms < round_at_ms ? message_end_ms : round_at_ms;
+    for (uint32_t i = 0; i < field_count; i++)
+        if (!fields[i].device.length) // it shows the time
+            next_ms = 0;
+    rest_until(failure || next_field < field_count ? 0 : next_ms);
     return next_field < field_count;
 }
 

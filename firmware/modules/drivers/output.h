@@ -6,6 +6,8 @@
 #define HAS_CONTROL
 #define NO_CALIBRATION
 #define HAS_OWN_DESCRIPTION
+#define REST_AFTER_REQUEST(is_get) rest_output()
+static void rest_output(void);
 #include "fade.h"
 #include "output_text.h"
 
@@ -142,7 +144,8 @@ static void take_fade(const Text *members, uint64_t earlier_limit_ms, uint64_t n
     fade.end_ms = 0;
     if (!length_ms || (target == fade.level && !color_distance()))
         return;
-    const uint32_t delay_ms = next_tick_ms - (uint32_t)now_ms;
+    const int32_t left_ms = next_tick_ms - (uint32_t)now_ms; // not positive if ticks were skipped
+    const uint32_t delay_ms = left_ms > 0 || !tick_ms ? (uint32_t)left_ms : tick_ms - -left_ms % tick_ms;
     begin_fade(&fade, &main_output, now_ms + (delay_ms <= tick_ms ? delay_ms : 0), length_ms);
     // A fade to off keeps the earlier time limit. A rule may replace that with `for_s`, at the end of its
     // hold.
@@ -256,13 +259,49 @@ static void start_output(void) {
 }
 #endif
 
+static inline void bring_forward(int32_t *left_ms, uint32_t at_ms, uint32_t now_ms) {
+    if ((int32_t)(at_ms - now_ms) < *left_ms)
+        *left_ms = at_ms - now_ms;
+}
+
+// The time before which tick_output does nothing, unless the guards change.
+static inline uint64_t next_work_ms(const OutputState *output, uint32_t tick_ms) {
+    const uint64_t now_ms = k32_time_ms();
+    if (!tick_ms || output->update_at_ms <= now_ms)
+        return 0;
+    int32_t left_ms = output->update_at_ms - now_ms - tick_ms / 2;
+    const uint64_t off_at_ms = output->wish.off_at_ms;
+    if (off_at_ms) // the early ticks begin one interval before it
+        bring_forward(&left_ms, off_at_ms - tick_ms, now_ms);
+    if (output->wish.cause == REASON_HELD)
+        bring_forward(&left_ms, output->hold_until_ms, now_ms);
+    if (output->wish.is_wanted && !is_standing(output))
+        bring_forward(&left_ms, output->wait_until_ms, now_ms);
+    for (uint32_t i = 0; i <= MOST_GUARD_FILES; i++)
+        if (output->file_flags[i] & FILE_HAS_VERDICT)
+            bring_forward(&left_ms, output->verdict_until_ms[i], now_ms);
+    return left_ms > 0 ? now_ms + left_ms : 0;
+}
+
+// The node wakes the driver for a change of its guards, or of a claim in its interlocks.
+NOINLINE static void rest_output(void) {
+#if IS_DIMMABLE
+    if (fade.end_ms)
+        return;
+#endif
+    rest_until(next_work_ms(&main_output, tick_ms));
+}
+
 K32_EXPORT("k32_tick") int32_t k32_tick(uint32_t argument) {
     (void)argument;
+    decide_output(&main_output, k32_time_ms());
+    read_guards(&main_output);
     int is_soon = tick_output(&main_output, tick_ms);
 #if IS_DIMMABLE
     is_soon |= step_fade();
     next_tick_ms = k32_time_ms() + (is_soon ? EARLY_TICK_MS : tick_ms);
 #endif
+    rest_output();
     return is_soon;
 }
 

@@ -60,14 +60,13 @@ static inline int32_t take_result(const char *result) {
 #include "own_driver.h"
 #else
 K32_EXPORT("k32_tick") int32_t k32_tick(uint32_t argument) {
-    enum { POLL_MS = 40 };
     (void)argument;
-    if (k32_time_ms() < resume_at_ms) {
-        esp32_delay_ms(POLL_MS);
-        return TICK_AGAIN;
+    if (k32_time_ms() >= resume_at_ms) {
+        resume_at_ms = 0;
+        take_result(measure());
     }
-    resume_at_ms = 0;
-    return take_result(measure());
+    rest_until(resume_at_ms);
+    return resume_at_ms ? TICK_AGAIN : DONE;
 }
 #endif
 

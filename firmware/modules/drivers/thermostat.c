@@ -199,6 +199,7 @@ int32_t k32_event(const char *topic, uint32_t topic_length, const char *data, ui
     for (Source *source = sources; source < sources + SOURCES; source++)
         if (texts_equal(source->device, device))
             source->read_at_ms = 0;
+    work_at_ms = 0;
     return 0;
 }
 
@@ -213,5 +214,10 @@ K32_EXPORT("k32_tick") int32_t k32_tick(uint32_t argument) {
         failure = 0;
         is_unpublished = publish();
     }
+    uint64_t next_ms = stop_at_ms ? stop_at_ms : UINT64_MAX;
+    for (const Source *source = sources; source < sources + SOURCES; source++)
+        if (source->device.length && source->read_at_ms < next_ms)
+            next_ms = source->read_at_ms;
+    rest_until(is_unpublished ? 0 : next_ms);
     return 0;
 }

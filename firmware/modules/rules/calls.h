@@ -20,8 +20,10 @@ NOINLINE static int32_t call(uint32_t device, const char *body, uint32_t length,
                                    line_length - url_at, "", 0, body, length, length ? &unused : inbox,
                                    length ? 1 : MAX_PROGRAM_BYTES, response_length, TIMEOUT_MS);
     line_length = url_at;
-    if (length)
+    if (length) {
         devices[device].poll_at_ms = now_ms;
+        devices[device].pod_serial = 0;
+    }
     return status == K32_ERR_TOOBIG && length ? k32_http_status() : status;
 }
 

@@ -274,8 +274,46 @@ static void observe(uint32_t device, uint32_t start_ms) {
     state->read_at_ms = start_ms;
 }
 
+// Has the Device read again after the usual time.
+static void schedule_poll(uint32_t device) {
+    Observed *state = &devices[device];
+    state->poll_at_ms = now_ms + (state->needs_grant   ? RETRY_MS
+                                  : state->has_presses ? BUTTON_POLL_MS
+                                                       : POLL_MS) /
+                                     (state->has_events ? 1 : POLL_SPEEDUP);
+    // A renewal must not overwrite a manual command whose event was lost.
+    if (sent[device].renew_at_ms - now_ms - 1 < state->poll_at_ms - now_ms)
+        state->poll_at_ms = sent[device].renew_at_ms;
+}
+
+// It is 0 unless the driver runs on this node.
+NOINLINE static uint16_t serial_of_driver(uint32_t device) {
+    const uint32_t start = line_length;
+    put_device("", device);
+    line_length -= text_length(output_suffix(device));
+    put(FLASH("-driver"));
+    const int32_t serial = skips_ticks() ? k32_pod_serial(line + start, line_length - start) : 0;
+    line_length = start;
+    return serial > 0 ? serial : 0;
+}
+
+// Takes the place of `poll` if the node knows that the driver lives, and would repeat its last report.
+// Returns whether it does.
+NOINLINE static int confirm(uint32_t device) {
+    Observed *state = &devices[device];
+    if (!state->pod_serial || !state->was_tried || state->needs_grant ||
+        state->pod_serial != serial_of_driver(device))
+        return 0;
+    const uint32_t elapsed_ds = (now_ms - state->read_at_ms) / 100;
+    state->read_at_ms += 100 * elapsed_ds;
+    state->uptime_ds += state->has_uptime ? elapsed_ds : 0;
+    schedule_poll(device);
+    return 1;
+}
+
 NOINLINE static void poll(uint32_t device) {
     Observed *state = &devices[device];
+    state->pod_serial = serial_of_driver(device);
     const uint32_t start_ms = k32_time_ms();
     const int32_t status = read_report(device);
     now_ms = k32_time_ms();
@@ -286,16 +324,12 @@ NOINLINE static void poll(uint32_t device) {
         state->has_serial = has_member(FLASH("serial"));
     }
     state->has_level = levels.length != 0;
+    if (!readings.length)
+        state->pod_serial = 0;
     if (readings.length) {
         state->is_failing = state->is_starting = 0;
         state->was_read = 1;
-        state->poll_at_ms = now_ms + (state->needs_grant   ? RETRY_MS
-                                      : state->has_presses ? BUTTON_POLL_MS
-                                                           : POLL_MS) /
-                                         (state->has_events ? 1 : POLL_SPEEDUP);
-        // A renewal must not overwrite a manual command whose event was lost.
-        if (sent[device].renew_at_ms - now_ms - 1 < state->poll_at_ms - now_ms)
-            state->poll_at_ms = sent[device].renew_at_ms;
+        schedule_poll(device);
     } else if (classify_failure(state, status, start_ms)) {
         // Calls block the other rules, so a Device that times out gets at most a tenth of the time.
         state->poll_at_ms = now_ms + RETRY_MS + 9 * (now_ms - start_ms);

@@ -1,6 +1,7 @@
 // The pod that runs a rules file. Its program is in an annotation, which is mounted as a file. `kube32-cli
 // rules apply` also posts the new program, so that it runs at once.
 #include "loading.h"
+#include "rest.h"
 #include "status.h"
 
 enum {
@@ -42,9 +43,12 @@ NOINLINE static int64_t read_clocks(void) {
 
 // A thaw has no entry point of its own, so each call looks for one.
 NOINLINE static void enter(void) {
-    const int64_t step_ms = read_clocks();
+    const int64_t before_ms = clock_offset_ms, step_ms = read_clocks();
     if (step_ms > MAX_MIGRATION_MS)
         begin_resuming(step_ms, 1);
+    // The two clocks count their milliseconds at different moments.
+    if (__builtin_llabs(clock_offset_ms - before_ms) > 1)
+        is_settled = 0;
 }
 
 static int is_timer_due(void) {
@@ -65,12 +69,16 @@ NOINLINE static void run(void) {
     for (uint32_t i = 0; i < count && now_ms - start_ms < POLL_BUDGET_MS; i++) {
         turn = (turn + 1) % count;
         const int has_clock = devices[turn].has_uptime && !devices[turn].is_failing;
-        if (is_due(devices[turn].poll_at_ms) || (needs_clock && has_clock)) {
-            poll(turn);
-            needs_clock &= !has_clock || devices[turn].is_failing;
-        }
+        if (!is_due(devices[turn].poll_at_ms) && !(needs_clock && has_clock))
+            continue;
+        if (clock_offset_ms && confirm(turn))
+            continue;
+        poll(turn);
+        is_settled = 0;
+        needs_clock &= !has_clock || devices[turn].is_failing;
     }
-    if (!is_ready())
+    is_settled &= !is_resuming && is_ready() && !is_due(settled_until_ms);
+    if (!is_ready() || is_settled)
         return;
     obey_foreign_offs();
     if (pause_ms > MAX_MIGRATION_MS)
@@ -79,8 +87,21 @@ NOINLINE static void run(void) {
         drop_sequence(i);
     pause_ms = is_estimate = 0;
     replay_presses();
-    evaluate();
+    evaluate_and_settle();
+    is_settled &= !is_resuming;
     is_resuming &= !is_ready();
+}
+
+// Tells the node when the next evaluation, read or check of the file is due.
+NOINLINE static void rest(void) {
+    if (!is_settled || is_resuming)
+        return;
+    nearest_ms = FILE_CHECK_MS;
+    int has_work = is_due(settled_until_ms) | is_due(file_check_at_ms);
+    for (uint32_t device = 0; device < program.header.devices; device++)
+        has_work |= is_due(devices[device].poll_at_ms);
+    if (!has_work)
+        idle_until(now_ms + nearest_ms);
 }
 
 static int32_t refuse(int32_t status, const char *reason) {
@@ -109,6 +130,7 @@ K32_EXPORT("k32_tick") int32_t k32_tick(uint32_t argument) {
     if (is_due(file_check_at_ms))
         follow_file();
     run();
+    rest();
     return !is_ready();
 }
 
@@ -151,6 +173,7 @@ int32_t k32_event(const char *topic, uint32_t length, const char *payload, uint3
     if (is_due(file_check_at_ms))
         follow_file();
     run();
+    rest();
     return 0;
 }
 
@@ -206,6 +229,7 @@ NOINLINE static int32_t start_by_request(uint64_t named) {
         return refuse_start(index);
     requested_start = index + 1;
     evaluate();
+    is_settled = 0;
     return 0;
 }
 
@@ -224,6 +248,7 @@ K32_EXPORT("k32_handle") int32_t k32_handle(const char *request, uint32_t length
     while (cut(&body, '\n').length) // the headers
         ;
     enter();
+    is_settled = 0;
     const int with_reasons = text_is(target, FLASH("/why"));
     const int is_post = text_is(method, FLASH("POST"));
     const int starts = text_is(target, FLASH("/start"));

@@ -99,7 +99,7 @@ NOINLINE static uint32_t override_left_ms(uint32_t index, uint32_t device) {
     const int is_unsent = requests[device].manual_rule != 0;
     const Action *override = is_unsent || devices[device].is_manual ? find_action(index, DO_OVERRIDE) : 0;
     const uint32_t age_ms = is_unsent ? 0 : now_ms - devices[device].manual_at_ms;
-    return override && age_ms < (uint32_t) override->value ? override->value - age_ms : 0;
+    return override && is_within(now_ms - age_ms, override->value) ? override->value - age_ms : 0;
 }
 
 // What an action of a rule with `until` asks for in the rule's present phase.

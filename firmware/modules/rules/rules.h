@@ -47,7 +47,7 @@ static int has_lasted(uint32_t index, Truth when) {
             flush();
         }
     }
-    if (state->edge != TIMING || now_ms - state->since_ms < rule->for_ms)
+    if (state->edge != TIMING || is_within(state->since_ms, rule->for_ms))
         return 0;
     if (rule->flags & RULE_REPEATS) // without drift, and without making up for a pause
         state->since_ms = now_ms - (now_ms - state->since_ms) % (rule->for_ms + !rule->for_ms);
@@ -128,7 +128,7 @@ static uint32_t next_phase(uint32_t index) {
     if (is_active == YES) {
         // `for` also delays the return from a fault that has turned the outputs off, as a compressor needs.
         const int rests = state->phase == FAILED && state->is_latched && !has_flag(index, RULE_FAILSAFE_ON) &&
-                          now_ms - state->since_ms < rule->for_ms;
+                          is_within(state->since_ms, rule->for_ms);
         state->is_latched = state->was_decided = 1;
         return rests ? FAILED : ACTIVE;
     }

@@ -4,6 +4,7 @@
 #define STATE_H
 
 #include "answer.h"
+#include "idle.h"
 #include "json.h"
 #include "literals.h"
 #include "program.h"
@@ -28,6 +29,8 @@ typedef struct {
     uint16_t presses, manual_stamp, failing_since;
     // The "serial" of its last report, plus the commands of these rules that have advanced it since.
     uint16_t serial;
+    // The low bits of k32_pod_serial for its driver before the last read that had readings, or 0.
+    uint16_t pod_serial;
     uint8_t brightness, new_presses;
     // The last read gave a report of the driver, the level of its output, or no readings.
     uint8_t responds : 1, has_level : 1, is_failing : 1;
@@ -120,8 +123,18 @@ static uint8_t is_answering;
 // The pod clock, which wraps after 49 days. No timer is longer than a week.
 static uint32_t now_ms;
 
-static int is_due(uint32_t at_ms) {
+// The time until the nearest moment to come that `is_due` has been asked about. So compare all times with it.
+static uint32_t nearest_ms;
+
+NOINLINE static int is_due(uint32_t at_ms) {
+    if (at_ms - now_ms - 1 < nearest_ms)
+        nearest_ms = at_ms - now_ms;
     return (int32_t)(now_ms - at_ms) >= 0;
+}
+
+// Whether less than `length_ms` has passed since a time, which may be long ago.
+static int is_within(uint32_t since_ms, uint32_t length_ms) {
+    return now_ms - since_ms < length_ms && !is_due(since_ms + length_ms);
 }
 
 static const char *text(uint32_t number) {

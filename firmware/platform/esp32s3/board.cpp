@@ -133,6 +133,7 @@ class Chip final : public node::Machine, node::Supervisor::System {
     void set_clock(uint64_t seconds) override {
         const timeval now{time_t(seconds), 0};
         settimeofday(&now, nullptr);
+        interrupts::raise(interrupts::clock);
     }
     void heard(uint64_t ms) override { supervisor_.heard(ms); }
     void tell(std::string_view line) override {
@@ -184,7 +185,7 @@ async::Task<void> beat(async::Loop &loop, node::Supervisor &supervisor, node::Co
                 commands.want_restart();
             }
         }
-        co_await loop.sleep(beat_ms);
+        co_await loop.sleep(loop.until_beat(beat_ms));
     }
 }
 

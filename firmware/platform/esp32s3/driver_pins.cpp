@@ -1,5 +1,6 @@
 // GPIO with its edge interrupts, LEDC and ADC1.
 #include "drivers.hpp"
+#include "poll.hpp"
 
 #include "kube32/hardware/signal_seam.hpp"
 
@@ -48,6 +49,12 @@ struct CountedPin {
 std::array<CountedPin, hardware::counter_units> counted_pins;
 portMUX_TYPE counter_lock = portMUX_INITIALIZER_UNLOCKED;
 
+IRAM_ATTR void wake_pods() {
+    if (interrupt_loop(interrupts::input)) {
+        portYIELD_FROM_ISR();
+    }
+}
+
 IRAM_ATTR void on_edge(void *argument) {
     auto &counted = *static_cast<CountedPin *>(argument);
     portENTER_CRITICAL_ISR(&counter_lock);
@@ -57,12 +64,18 @@ IRAM_ATTR void on_edge(void *argument) {
     portEXIT_CRITICAL_ISR(&counter_lock);
 }
 
+IRAM_ATTR void on_debounced_edge(void *argument) {
+    on_edge(argument);
+    wake_pods();
+}
+
 IRAM_ATTR void on_watched_edge(void *argument) {
     const auto &watch = *static_cast<const hardware::EdgeQueue::Watch *>(argument);
     const uint32_t low = REG_READ(GPIO_IN_REG), high = REG_READ(GPIO_IN1_REG);
     if (!watch.record(uint32_t(esp_timer_get_time()), low, high)) {
         gpio_ll_intr_disable(&GPIO, watch.pin);
     }
+    wake_pods();
 }
 
 // An HX711 powers down if its clock stays high for 60 us. In IRAM, a cache miss cannot stretch the pulse
@@ -177,7 +190,8 @@ class PinDriver final : public hardware::Pins {
         portENTER_CRITICAL(&counter_lock);
         counted_pins[unit] = {{active, min_us, gpio_ll_get_level(&GPIO, pin) != 0}, pin};
         portEXIT_CRITICAL(&counter_lock);
-        return add_handler(pin, GPIO_INTR_ANYEDGE, on_edge, &counted_pins[unit]);
+        const auto handler = unit < hardware::pulse_counters ? on_edge : on_debounced_edge;
+        return add_handler(pin, GPIO_INTR_ANYEDGE, handler, &counted_pins[unit]);
     }
     void close_counter(uint32_t pin) override { gpio_isr_handler_remove(gpio_num_t(pin)); }
     hardware::PulseCount poll_counter(uint32_t unit, uint32_t pin) override {

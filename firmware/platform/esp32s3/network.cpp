@@ -1,6 +1,8 @@
 // TCP/IP, the board's address, and the time.
 #include "network.hpp"
 
+#include "poll.hpp"
+
 #include "kube32/platform/files.hpp"
 
 #include <esp_event.h>
@@ -35,6 +37,7 @@ void use(esp_netif_t *interface) {
     esp_sntp_config_t time = ESP_NETIF_SNTP_DEFAULT_CONFIG("pool.ntp.org");
     time.wait_for_sync = false;
     time.start = false;
+    time.sync_cb = [](timeval *) { interrupt_loop(interrupts::clock); };
     esp_netif_sntp_init(&time);
     esp_event_handler_register(IP_EVENT, ESP_EVENT_ANY_ID, request_time, nullptr);
 }

@@ -3,6 +3,7 @@
 
 #include "board.hpp"
 
+#include "kube32/base/interrupts.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/platform/heap.hpp"
 #include "kube32/platform/pod_clock.hpp"
@@ -235,6 +236,7 @@ uint64_t pod_unix_ms() {
 
 void set_clock(uint64_t unix_s) {
     booted_unix_us = unix_s * 1000000 - boot_ms() * 1000;
+    interrupts::raise(interrupts::clock);
 }
 
 uint64_t boot_ms() {

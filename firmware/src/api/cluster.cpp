@@ -6,18 +6,27 @@
 #include "kube32/api/schema/bodies.hpp"
 #include "kube32/api/verbs/patch.hpp"
 #include "kube32/api/verbs/writes.hpp"
+#include "kube32/async/wait_for.hpp"
 
 namespace kube32::api {
 
 namespace {
 
 constexpr uint32_t flush_poll_ms = 200;
+constexpr uint32_t idle_poll_ms = 1000; // files are written without a change of the store
 constexpr uint32_t memory_poll_ms = 100;
 constexpr size_t controller_pass_bytes = 8192;
 
-async::Task<void> flush_delayed_writes(Cluster &cluster) {
+async::Task<void> flush_delayed_writes(Cluster &cluster, async::Signal &has_changed) {
     while (true) {
-        co_await cluster.loop.sleep(flush_poll_ms);
+        const bool is_idle = !has_changed.is_set() && cluster.journal->pending_keys() == 0;
+        if (is_idle) {
+            co_await async::wait_for(cluster.loop, has_changed, cluster.loop.until_beat(idle_poll_ms));
+        }
+        if (!is_idle || has_changed.is_set()) {
+            co_await cluster.loop.sleep(flush_poll_ms);
+        }
+        has_changed.clear();
         co_await flash_ready(cluster);
         // The journal remembers a failure: it refuses further writes, and /readyz reports it.
         (void)cluster.journal->flush_due();
@@ -78,6 +87,7 @@ Objects::~Objects() = default;
 void Component::changed(Kind, const Value &, const Value &) {}
 
 void Cluster::State::changed(const Change &change) {
+    has_changed.set();
     const Resource *resource = api::resource_of_key(change.entry->key);
     const Value old = value_of(change.old);
     const Value now = change.type == Change::Type::deleted ? Value() : value_of(change.entry);
@@ -100,10 +110,10 @@ Cluster::State::Route Cluster::State::route(Arg name) const {
 
 Cluster::Cluster(async::Loop &its_loop, Store &its_store, Journal *its_journal, Capacity its_capacity)
     : loop(its_loop), store(its_store), journal(its_journal), capacity(its_capacity), tasks(its_loop),
-      state_(std::make_unique<State>(its_store)) {
+      state_(std::make_unique<State>(its_loop, its_store)) {
     store.subscribe("/registry/", *state_);
     if (journal != nullptr) {
-        tasks.spawn(flush_delayed_writes(*this));
+        tasks.spawn(flush_delayed_writes(*this, state_->has_changed));
     }
 }
 

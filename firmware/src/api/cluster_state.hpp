@@ -2,6 +2,7 @@
 #pragma once
 
 #include "kube32/api/cluster.hpp"
+#include "kube32/async/signal.hpp"
 #include "kube32/storage/watch_hub.hpp"
 
 namespace kube32::api {
@@ -17,12 +18,13 @@ struct Cluster::State final : Subscriber {
         Component *component; // nullptr: this slot is free
     };
 
-    explicit State(Store &store) : hub(store) {}
+    State(async::Loop &loop, Store &store) : hub(store), has_changed(loop) {}
     void changed(const Change &change) override;
     // Without handlers if there is no such route.
     Route route(Arg name) const;
 
     WatchHub hub;
+    async::Signal has_changed; // the store, since the journal was last flushed
     std::vector<Route> routes;
     std::vector<Subscription> subscriptions;
     std::vector<std::unique_ptr<Component>> components;

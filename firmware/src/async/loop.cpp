@@ -104,6 +104,10 @@ uint64_t Loop::now_ms() const {
     return platform::monotonic_ns() / 1000000;
 }
 
+uint32_t Loop::until_beat(uint32_t period_ms) const {
+    return period_ms - uint32_t(now_ms() % period_ms);
+}
+
 void Loop::run(Task<void> task) {
     if (task.start()) {
         return;
@@ -152,8 +156,27 @@ void Loop::at(uint64_t ms, Timer &timer) {
     poll_->timers_due_ms = std::min(poll_->timers_due_ms, ms);
 }
 
+void Loop::listen(interrupts::Cause cause, Waiter &waiter) {
+    if (waiter.waits()) {
+        return;
+    }
+    listeners_[cause].add(waiter);
+    if (interrupts::states[cause] == interrupts::ignored) {
+        interrupts::states[cause] = interrupts::awaited;
+    }
+}
+
+void Loop::wake_listeners() {
+    for (size_t cause = 0; cause < interrupts::cause_count; cause++) {
+        if (interrupts::states[cause] == interrupts::raised) {
+            interrupts::states[cause] = interrupts::ignored;
+            ready_.take_all(listeners_[cause]);
+        }
+    }
+}
+
 int Loop::wait_ms() const {
-    if (!ready_.empty()) {
+    if (!ready_.empty() || interrupts::is_any_raised()) {
         return 0;
     }
     const uint64_t now = now_ms();
@@ -196,6 +219,7 @@ void Loop::turn() {
         }
     }
     deliver();
+    wake_listeners();
     if (const uint64_t now = now_ms(); now >= poll_->timers_due_ms) {
         uint64_t next_ms = UINT64_MAX;
         timers_.each([&](Waiter &waiter) {

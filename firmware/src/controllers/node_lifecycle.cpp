@@ -100,7 +100,7 @@ class NodeLifecycle final : public PlacementController {
     Failure sync(std::string_view name, NodeQueries &) override {
         discount_stall();
         if (name == tick_key) {
-            return poll(name, tick_ms);
+            return poll(name, cluster.loop.until_beat(tick_ms));
         }
         const bool is_new = registered_.erase(name), became_unready = unready_.erase(name);
         const Value node = cluster.get(Kind::Node, name);

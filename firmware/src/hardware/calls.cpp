@@ -306,6 +306,18 @@ uint32_t Claim::overflowed_bytes(uint32_t port) {
     return is_held && drivers_.seam.serial->has_overflowed(port, bytes) ? bytes : 0;
 }
 
+bool Claim::has_debounced_inputs() const {
+    return drivers_.gpio.is_any_debounced(holding_.outputs | holding_.inputs);
+}
+
+bool Claim::are_inputs_settled() {
+    return drivers_.gpio.are_settled(holding_.outputs | holding_.inputs);
+}
+
+void Claim::catch_up_inputs() {
+    drivers_.gpio.catch_up(holding_.outputs | holding_.inputs);
+}
+
 bool Claim::has(abi::Grant grant) const {
     switch (grant) {
     case abi::Grant::gpio:

@@ -1,6 +1,7 @@
 // Modes, PWM outputs, timeouts, pulse counters and debounced inputs.
 #include "gpio.hpp"
 
+#include "kube32/platform/files.hpp"
 #include "kube32/platform/system.hpp"
 #include "kube32/platform/virtual_time.hpp"
 
@@ -220,6 +221,39 @@ bool Gpio::read(uint32_t pin) {
         }
     }
     return (used->changes & 1) != 0;
+}
+
+bool Gpio::is_any_debounced(Bits pins) const {
+    for (uint32_t unit = pulse_counters; unit < counter_units; unit++) {
+        if (is_debounced(unit, pins)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool Gpio::are_settled(Bits pins) {
+    Bits followed = watched_ & pins;
+    for (uint32_t unit = pulse_counters; unit < counter_units; unit++) {
+        if (!is_debounced(unit, pins)) {
+            continue;
+        }
+        const auto pin = uint32_t(counters_[unit].pin);
+        const PulseCount found = pins_->poll_counter(unit, pin);
+        if (!found.is_settled || changes_of(found) != counters_[unit].changes) {
+            return false;
+        }
+        followed |= bit(pin);
+    }
+    return followed == 0 || !pins_->has_pending_edges(followed);
+}
+
+void Gpio::catch_up(Bits pins) {
+    for (uint32_t unit = pulse_counters; unit < counter_units; unit++) {
+        if (is_debounced(unit, pins)) {
+            counters_[unit].caught_up_ms = uint32_t(platform::monotonic_ns() / 1000000);
+        }
+    }
 }
 
 } // namespace kube32::hardware

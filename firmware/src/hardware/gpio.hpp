@@ -35,6 +35,10 @@ class Gpio {
     bool is_watched(uint32_t pin) const { return contains(watched_, pin); }
     // The pin's level, or the next change of a debounced input.
     bool read(uint32_t pin);
+    // As the functions of `Claim` with similar names.
+    bool is_any_debounced(Bits pins) const;
+    bool are_settled(Bits pins);
+    void catch_up(Bits pins);
     int32_t set_timeout(uint32_t pin, bool level, uint32_t ms);
     // Takes over a level that a timeout has forced on the pin. Call it before the pin is changed or
     // described.
@@ -60,6 +64,9 @@ class Gpio {
     Counter *counter(int32_t pin, uint32_t first = 0, uint32_t end = counter_units);
     int32_t open(Counter *unused, uint32_t pin, bool active, uint32_t min_us);
     uint32_t unit_of(const Counter *used) const { return uint32_t(used - counters_.data()); }
+    bool is_debounced(uint32_t unit, Bits pins) const {
+        return counters_[unit].pin >= 0 && contains(pins, uint32_t(counters_[unit].pin));
+    }
     void keep_level(uint32_t pin, std::optional<bool> level);
 
     const Layout &layout_;

@@ -273,6 +273,9 @@ size_t Container::module_source() const {
 
 void Container::nudge() {
     nudged_.set();
+    if (run_) {
+        run_->wake(); // its guards may have changed
+    }
     const bool is_other = started_with_ != module_source();
     if (run_ && is_other && !is_renewing_ && !record_.is_init && !run_->is_frozen() && !pod_.is_stopping()) {
         is_renewing_ = true;

@@ -340,7 +340,10 @@ async::Task<void> Container::renew_files() {
             continue;
         }
         ConfigSource source(node_.api, node_.tokens, pod_.space());
-        co_await mounted_->renew(pod, program_, source, node_.facts);
+        const bool has_changed = co_await mounted_->renew(pod, program_, source, node_.facts);
+        if (has_changed && run_) {
+            run_->wake();
+        }
         for (auto &[volume, files] : source.given.files) {
             config_.files[volume] = std::move(files);
         }

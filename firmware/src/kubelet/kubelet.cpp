@@ -250,6 +250,10 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
     }
     bool lease_is_fresh() override { return lease_.is_fresh(); }
     wasm::ChannelHub &channels() override { return channels_; }
+    int32_t pod_serial(const std::string &space, const std::string &name) override {
+        const PodPtr pod = registry_.find(space, name);
+        return pod != nullptr && pod->run() != nullptr ? pod->run()->serial() : 0;
+    }
     SavedStates *saved_states() override { return &states_; }
     std::string unsavable() { return endpoints_.unsavable(); }
 
@@ -348,6 +352,7 @@ std::string Kubelet::State::deliver_locally(const std::string &space, const std:
 async::Task<void> Kubelet::State::send_event(std::string space, std::string uid, std::string topic,
                                              std::string payload, std::string local) {
     co_await net::WorkTicket::until_affordable(loop_, net::WorkTicket::request_bytes, event_budget_wait_ms);
+    bool is_sent = false;
     if (lease_is_fresh()) {
         std::string path = client::path_of("kube32.io/v1", space, "topics", topic);
         if (topic.starts_with(mqtt::contract::pod_prefix)) { // the control plane checks the pod's grant
@@ -355,8 +360,12 @@ async::Task<void> Kubelet::State::send_event(std::string space, std::string uid,
         } else if (!local.empty()) {
             path += "?local=" + local;
         }
-        co_await api_.tell("POST", std::move(path), "application/octet-stream", std::move(payload),
-                           client::Api::Lane::own);
+        const client::Answer answer = co_await api_.tell("POST", std::move(path), "application/octet-stream",
+                                                         std::move(payload), client::Api::Lane::own);
+        is_sent = answer.ok();
+    }
+    if (!is_sent) {
+        note_lost_event(topic);
     }
 }
 
@@ -470,7 +479,7 @@ async::Task<void> Kubelet::State::follow_pool() {
             node_.facts.memory_bytes = allocatable;
             has_changed_.set();
         }
-        co_await loop_.sleep(pool_poll_ms);
+        co_await loop_.sleep(loop_.until_beat(pool_poll_ms));
     }
 }
 

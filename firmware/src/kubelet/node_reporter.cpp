@@ -170,7 +170,7 @@ async::Task<void> NodeReporter::keep(net::Server &server) {
 // nothing here until the Node shows that.
 async::Task<void> NodeReporter::changed(net::Server &server, bool was_full, bool had_card) {
     while (!has_changed_.is_set() && has_card(options_) == had_card && is_nearly_full() == was_full) {
-        co_await node_.loop.sleep(status_poll_ms);
+        co_await node_.loop.sleep(node_.loop.until_beat(status_poll_ms));
         if (!memory::has_free(memory::Work::grows, 0)) { // the reserve is worth more than a saved handshake
             server.close_spare();
         }

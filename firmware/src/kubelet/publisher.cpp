@@ -39,6 +39,12 @@ uint32_t shape_of(std::string_view topic, std::string_view json) {
 
 } // namespace
 
+void note_lost_event(std::string_view topic) {
+    if (topic.starts_with(names::device_topic_prefix)) {
+        interrupts::raise(interrupts::lost_event);
+    }
+}
+
 Publisher::Publisher(Publishers &node, std::string space, std::string uid)
     : node_(node), space_(std::move(space)), uid_(std::move(uid)),
       bucket_(limits::pod_publish_per_s, limits::pod_publish_burst), idle_(node.loop_) {
@@ -59,6 +65,7 @@ int32_t Publisher::publish(std::string_view topic, Bytes payload) {
     const bool can_drop = is_stalled() && events_.size() > 1 && !std::next(events_.begin())->local.empty();
     const uint64_t now_ms = node_.loop_.now_ms();
     if (payload.size() > limits::pod_payload_bytes || (must_drop && !can_drop) || !bucket_.take(now_ms)) {
+        note_lost_event(topic);
         return abi::K32_ERR_AGAIN;
     }
     if (must_drop) {

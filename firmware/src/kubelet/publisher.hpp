@@ -17,6 +17,9 @@
 
 namespace kube32::kubelet {
 
+// Tells a control plane in this program that it cannot rely on the events of its own Devices.
+void note_lost_event(std::string_view topic);
+
 // Lists of pods are written ",A,B,", or like this.
 inline constexpr std::string_view all_pods = "*";
 

@@ -191,6 +191,7 @@ void Run::hold(Holder holder) {
 
 void Run::enter_freeze() {
     if (!is_frozen()) {
+        catch_up_inputs();
         frozen_time_us_ = time_us();
         frozen_at_ = platform::unix_us() / 1000;
         sealed_.reset();
@@ -210,7 +211,8 @@ void Run::leave_freeze() {
         }
         packed.clear();
         first_events_ = events_.size();
-        next_tick_ms_ = loop_.now_ms() + settings_.tick_ms;
+        tick_in(settings_.tick_ms);
+        advance_serial();
         rest_.clear();
     }
 }
@@ -224,7 +226,7 @@ bool Run::thaw(Holder holder) {
         awaited_since_ms_ = 0;
         leave_freeze();
         if (holder == start) {
-            next_tick_ms_ = loop_.now_ms();
+            tick_in(0);
         }
         stir_.set();
     }
@@ -383,23 +385,16 @@ bool Run::is_allowed() {
     return holders_ == 0 || owes_response() || owes_stop_call();
 }
 
-// Whether an edge or a socket needs an early tick.
-bool Run::take_news() {
-    const bool has_edges = signals_ != nullptr && signals_->take_news();
-    const bool has_socket_news = sockets_ != nullptr && sockets_->take_news();
-    return has_edges || has_socket_news;
-}
-
 // Until something may have changed.
 async::Task<void> Run::pause() {
     stir_.clear();
+    has_just_ticked_ = false;
     const uint64_t now = loop_.now_ms();
     if (settings_.tick_ms == 0 || is_frozen()) {
         co_await stir_.wait();
-    } else if (next_tick_ms_ > now) {
-        // An interrupt cannot wake the loop.
-        const bool polls = signals_ != nullptr && signals_->records_edges();
-        const uint64_t until = polls ? std::min(next_tick_ms_, now + hardware::edge_poll_ms) : next_tick_ms_;
+    } else if (const uint64_t due = ticks_.due_ms(); due > now) {
+        const bool polls = !are_inputs_settled_ && signals_ != nullptr && signals_->records_edges();
+        const uint64_t until = polls ? std::min(due, now + hardware::edge_poll_ms) : due;
         co_await async::wait_for(loop_, stir_, until - now);
     }
 }
@@ -414,7 +409,7 @@ Run::Next Run::pick() const {
         return Next::event;
     }
     const bool yields = has_just_ticked_ && !(requests_.empty() && events_.empty());
-    if (settings_.tick_ms != 0 && next_tick_ms_ <= loop_.now_ms() && !yields) {
+    if (settings_.tick_ms != 0 && ticks_.due_ms() <= loop_.now_ms() && !yields) {
         return Next::tick;
     }
     if (!requests_.empty() && !(events_turn_ && !events_.empty())) {
@@ -456,7 +451,7 @@ async::Task<Run::Progress> Run::finish(Progress progress) {
 
 async::Task<void> Run::serve_one(std::optional<Exit> &exit) {
     const Next next = pick();
-    has_just_ticked_ = next == Next::tick;
+    begin_call(next);
     Progress progress = Progress::done;
     slice_began_us_ = now_us();
     if (next == Next::event) {
@@ -476,10 +471,11 @@ async::Task<void> Run::serve_one(std::optional<Exit> &exit) {
         running_ = "k32_tick";
         progress = pod_->tick();
         progress = co_await finish(progress);
-        const uint64_t now = loop_.now_ms();
-        const uint64_t again = pod_->next_tick_ms();
+        const uint32_t again = pod_->next_tick_ms();
         has_caught_up_ = has_caught_up_ || again == 0;
-        next_tick_ms_ = again != 0 ? now + again : std::max(next_tick_ms_ + settings_.tick_ms, now);
+        if (again != 0) {
+            ticks_.start(loop_.now_ms() + again, again);
+        }
     } else {
         served_ = requests_.front();
         requests_.pop_front();
@@ -492,6 +488,9 @@ async::Task<void> Run::serve_one(std::optional<Exit> &exit) {
         running_ = "k32_handle";
         progress = pod_->handle(served_->request(), *served_);
         progress = co_await finish(progress);
+        if (!has_hint_ || served_->request().method != "GET") {
+            advance_serial();
+        }
         if (progress == Progress::failed && served_->status == 0) {
             served_->failed_status = pod_->trap() == Trap::deadline ? 504 : 502;
             served_->cause = exit_of(progress, false).message;
@@ -547,7 +546,7 @@ async::Task<void> Run::begin(std::optional<Exit> &exit) {
         co_return;
     }
     running_ = {};
-    next_tick_ms_ = loop_.now_ms();
+    tick_in(0);
     begun_.set();
     if (settings_.restored) {
         hold(start);
@@ -576,8 +575,8 @@ async::Task<Exit> Run::live() {
         if (holders_ != 0 && !owes_response() && !owes_stop_call()) {
             enter_freeze();
         }
-        if (!is_frozen() && take_news()) {
-            next_tick_ms_ = loop_.now_ms();
+        if (!is_frozen()) {
+            follow_inputs();
         }
         if (is_frozen() || pick() == Next::nothing || !is_allowed()) {
             co_await pause();

@@ -13,6 +13,7 @@
 #include "log.hpp"
 #include "packed_variables.hpp"
 #include "publisher.hpp"
+#include "ticks.hpp"
 
 #include "kube32/async/tasks.hpp"
 #include "kube32/client/api.hpp"
@@ -69,6 +70,8 @@ class Surroundings {
     // Whether the node cannot have been declared lost.
     virtual bool lease_is_fresh() = 0;
     virtual wasm::ChannelHub &channels() = 0;
+    // As k32_pod_serial.
+    virtual int32_t pod_serial(const std::string &, const std::string &) { return 0; }
     virtual SavedStates *saved_states() { return nullptr; }
 };
 
@@ -141,6 +144,10 @@ class Run final : public wasm::PodServices, public wasm::Carried {
     }
     // A message has come into a channel that the pod may wait for.
     void stir() { stir_.set(); }
+    // Something has changed that an idle pod would notice in its next tick.
+    void wake();
+    // What k32_pod_serial returns for this pod.
+    int32_t serial() const { return check() == Refused::no && running_.empty() ? serial_ : 0; }
 
     // --- freezing ---
     bool is_frozen() const { return frozen_at_.has_value(); }
@@ -204,6 +211,9 @@ class Run final : public wasm::PodServices, public wasm::Carried {
     uint32_t random() override;
     std::optional<std::string_view> env(std::string_view name) override;
     std::string guards() override;
+    bool skips_ticks() override;
+    void idle_until(uint32_t pod_ms) override;
+    int32_t pod_serial(std::string_view name) override;
     std::optional<wasm::JoinedString> argument(uint32_t index) override;
     std::optional<wasm::JoinedString> variable(uint32_t index) override;
     bool has(abi::Grant grant) override { return settings_.grants >> unsigned(grant) & 1; }
@@ -251,6 +261,11 @@ class Run final : public wasm::PodServices, public wasm::Carried {
     using Progress = wasm::Pod::Progress;
     enum class Next : uint8_t { nothing, request, event, tick, stop };
     enum class StopCall : uint8_t { none, due, made };
+    struct Listener final : async::Waiter {
+        explicit Listener(Run &of) : run(of) {}
+        void wake() override { run.wake(); }
+        Run &run;
+    };
 
     std::list<Event>::const_iterator event_at(size_t place) const {
         return std::next(events_.begin(), ptrdiff_t(place));
@@ -259,6 +274,12 @@ class Run final : public wasm::PodServices, public wasm::Carried {
     bool owes_response() const;
     bool owes_stop_call() const;
     bool take_news();
+    void tick_in(uint32_t ms);
+    void listen();
+    void follow_inputs();
+    void catch_up_inputs();
+    void begin_call(Next next);
+    void advance_serial();
     void hold(Holder holder);
     void enter_freeze();
     void leave_freeze();
@@ -304,9 +325,15 @@ class Run final : public wasm::PodServices, public wasm::Carried {
     std::list<Event> events_;
     size_t first_events_ = 0; // held ones, which go before everything else
     bool events_turn_ = false;
-    bool has_just_ticked_ = false; // no other call has followed the last tick
+    bool has_just_ticked_ = false; // neither another call nor a pause has followed the last tick
     bool has_caught_up_ = false;
-    uint64_t next_tick_ms_ = 0;
+    bool has_idled_ = false; // it has called k32_idle_until at least once
+    bool has_hint_ = false;  // it has done so in the present or last call
+    bool are_inputs_settled_ = true;
+    bool is_resting_ = false; // it is idle, and has read each change of its debounced inputs
+    int32_t serial_ = 0;
+    Ticks ticks_;
+    Listener on_input_{*this}, on_clock_{*this}, on_claim_{*this};
     uint64_t awaited_since_ms_ = 0; // a freeze or a stop waits for the socket's requests accepted since then
     uint8_t holders_ = 0;
     std::optional<uint64_t> frozen_at_; // the wall clock in ms

@@ -252,8 +252,9 @@ async::Task<void> Mounted::mount(client::ObjectPtr pod, JsonView mount, JsonView
     mounts_.push_back({mount["mountPath"].text(), whole, is_given || mount["readOnly"].is("true")});
 }
 
-async::Task<void> Mounted::renew(client::ObjectPtr pod, ProgramPtr program, ConfigSource &source,
+async::Task<bool> Mounted::renew(client::ObjectPtr pod, ProgramPtr program, ConfigSource &source,
                                  NodeFacts node) {
+    bool has_changed = program_ != program;
     program_ = std::move(program);
     for (Projected &projected : projected_) {
         for (const JsonView volume : (*pod)["spec"]["volumes"]) {
@@ -269,9 +270,11 @@ async::Task<void> Mounted::renew(client::ObjectPtr pod, ProgramPtr program, Conf
             if (files.size() != projected.file_count || !has_contents(projected.volume->files, files)) {
                 fill(projected.volume->files, files);
                 projected.file_count = files.size();
+                has_changed = true;
             }
         }
     }
+    co_return has_changed;
 }
 
 std::string Mounted::last_words() {

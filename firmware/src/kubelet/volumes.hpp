@@ -35,7 +35,8 @@ class Mounted {
     // Whether something of it may change while the container runs.
     bool can_change() const { return !projected_.empty(); }
     // Looks at ConfigMaps, Secrets and the pod again. What cannot be read now stays as it is.
-    async::Task<void> renew(client::ObjectPtr pod, ProgramPtr program, ConfigSource &source, NodeFacts node);
+    // Returns whether a file has changed.
+    async::Task<bool> renew(client::ObjectPtr pod, ProgramPtr program, ConfigSource &source, NodeFacts node);
     // What the container has written to its file terminationMessagePath.
     std::string last_words();
 

@@ -1,6 +1,7 @@
 // The claims of the outputs of a node that belong to an interlock.
 #include "kube32/wasm/interlocks.hpp"
 
+#include "kube32/base/interrupts.hpp"
 #include "kube32/generated/abi.hpp"
 
 namespace kube32::wasm {
@@ -32,6 +33,7 @@ int32_t Interlocks::operate(const void *owner, std::string_view space, std::stri
     if (found == nullptr) {
         found = &members_.emplace_front(Member{std::move(key), owner, 0});
     }
+    interrupts::raise(interrupts::claim);
     found->owner = owner;
     found->claim = 0;
     if (operation == uint32_t(K32_INTERLOCK_CLAIM)) {
@@ -42,7 +44,9 @@ int32_t Interlocks::operate(const void *owner, std::string_view space, std::stri
 }
 
 void Interlocks::forget(const void *owner) {
-    members_.remove_if([owner](const Member &member) { return member.owner == owner; });
+    if (members_.remove_if([owner](const Member &member) { return member.owner == owner; }) != 0) {
+        interrupts::raise(interrupts::claim);
+    }
 }
 
 } // namespace kube32::wasm

@@ -504,5 +504,9 @@ functions:
     doc: "Starts TLS as a client on an outgoing TCP connection. K32_NET_VERIFY checks the server's name and certificate against the roots, in PEM or DER, or without any against the public ones and the cluster's."}
   k32_net_close: {type: i(i), extension: true, group: sockets, grant: sockets, params: "id:u",
     doc: "Frees the id. The node still sends the data that it has taken."}
+  k32_idle_until: {type: v(i), extension: true, announced_by: K32_IDLE_TICKS, group: node, params: "time_ms:u",
+    doc: "For nodes that have the variable K32_IDLE_TICKS. Skips the ticks before a time, given as the low 32 bits of k32_time_ms. The next call into the pod, or a change of its surroundings, ends that."}
+  k32_pod_serial: {type: i(ii), extension: true, announced_by: K32_IDLE_TICKS, group: call, grant: call, params: "name:s name_len:u",
+    doc: "For nodes that have the variable K32_IDLE_TICKS. Returns a number that changes with each call into a pod of this namespace, except for a GET whose handler calls k32_idle_until. It is 0 unless that pod is on this node, takes requests and is between two calls."}
   k32_interlock: {type: i(iii), extension: true, announced_by: DEVICE_GUARDS, group: events, grant: ipc, params: "name:s name_len:u operation:u",
     doc: "For drivers that have the variable DEVICE_GUARDS. K32_INTERLOCK_CLAIM gives an output the node's next claim number, and K32_INTERLOCK_RELEASE gives it 0. These and K32_INTERLOCK_READ return the number. K32_ERR_NOENT if no running container of the namespace has set it."}

@@ -52,7 +52,7 @@ limits:
   edge_pins: 16              # that one container watches
   edge_queue: 1024           # the default capacity
   edge_queue_small: 256      # on a board without PSRAM
-  edge_poll_ms: 5            # between an idle pod's checks for new edges
+  edge_poll_ms: 5            # between an idle pod's checks for the edges of a simulated pulse train
   key_queue: 16
   text_bytes: 64
   bitmap_side: 1024

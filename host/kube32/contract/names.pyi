@@ -99,6 +99,7 @@ class Names:
     rules_spec_key: Final = "spec"
     rules_guards_key: Final = "guards"
     ann_guards: Final = "kube32.io/guards"
+    variable_idle: Final = "K32_IDLE_TICKS"
     variable_guards: Final = "DEVICE_GUARDS"
     finalizer_rules: Final = "kube32.io/rules-restart"
     limit_prefix: Final = "[LIMIT] "

@@ -841,6 +841,7 @@ names:
   rules_spec_key: spec                           # the ConfigMap that has this hash under this key owns the pod
   rules_guards_key: guards                       # of that ConfigMap: the outputs that its rules can block, and its interlocks
   ann_guards: kube32.io/guards                   # of a driver pod: those of them that concern its Device
+  variable_idle: K32_IDLE_TICKS                  # k32_env_get finds it on a node that skips idle ticks
   variable_guards: DEVICE_GUARDS                 # always has the present value of that annotation
   finalizer_rules: kube32.io/rules-restart       # keeps a deleted rules pod until it is replaced
   limit_prefix: "[LIMIT] "  # of a log line in which a node reports an exceeded limit

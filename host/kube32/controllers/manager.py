@@ -61,6 +61,8 @@ class Controllers:
         self._client = client
         self._limits = limits
         self._ca_pem = ca_pem
+        self.own_nodes: set[str] = set()
+        """The nodes that run in this process."""
         self._tasks = Tasks()
         self._recorders: list[EventRecorder] = []
         self._placer: Placer | None = None
@@ -166,7 +168,9 @@ class Controllers:
             self._routes(watches),
         ]
         summaries = watches["rules"] = Informer(client, "ConfigMap", label_selector=NAMES.label_rules)
-        self._devices = DeviceController(client, watches, self._recorder(NAMES.event_component_devices))
+        self._devices = DeviceController(
+            client, watches, self._recorder(NAMES.event_component_devices), self.own_nodes
+        )
         about_rules = self._recorder(NAMES.event_component_devices)
         work += [self._devices, RulesController(client, pods, summaries, about_rules)]
         for informer in watches.values():

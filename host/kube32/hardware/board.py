@@ -15,7 +15,7 @@ from kube32.hardware.focus import Focus
 from kube32.hardware.history import PinHistory
 from kube32.hardware.parts import Parts
 from kube32.hardware.peers import Peer
-from kube32.hardware.pulses import PulseCounter, PulseTrain
+from kube32.hardware.pulses import DebouncedInput, PulseCounter, PulseTrain
 from kube32.hardware.saved_outputs import SavedOutputs
 from kube32.hardware.signals import EdgeQueue, SpiPeer, SpiTraffic, Strip
 from kube32.model.hardware.allocation import Allocation, allocate, read_offer
@@ -48,6 +48,8 @@ class Pin:
     spi_peer: SpiPeer | None = None
     queues: list[EdgeQueue] = field(default_factory=list)
     on_timeout: Callable[[int], None] | None = None
+    listeners: list[Callable[[], None]] = field(default_factory=list)
+    """They are called when the user changes an input that has an interrupt."""
 
     @property
     def duty(self) -> int | None:
@@ -94,6 +96,9 @@ class Pin:
         self.advance(now_us)
         self.outside, self.train = outside, train
         self._note_edge(now_us)
+        if self.queues or isinstance(self.counter, DebouncedInput):
+            for listener in self.listeners:
+                listener()
 
     def _note_edge(self, at_us: int) -> None:
         if self.counter:

@@ -94,6 +94,14 @@ class DebouncedInput(PulseCounter):
         """Rises by one with each accepted change, and is odd while the level is high."""
         return 2 * self.count - self._accepted
 
+    def is_settled(self, level: bool, now_us: int) -> bool:
+        """Whether only a further edge can change what `read` returns."""
+        return self.poll(level, now_us) and self._level == self._accepted and self._changes == self._returned
+
+    def catch_up(self, now_us: int) -> None:
+        """Counts the input as read at this time."""
+        self._caught_up_us = now_us
+
     def read(self, level: bool, now_us: int) -> bool:
         """The level after the next change. During a flood of edges no level lasts, so the previous one stands."""
         if self.poll(level, now_us):

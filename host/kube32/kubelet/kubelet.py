@@ -213,6 +213,7 @@ class Kubelet:
         self._tasks.spawn(self._node_status.run)
         self._tasks.spawn(self._informer.run)
         self._tasks.spawn(self._held.run)
+        self._tasks.spawn(WallClock(self._limits).follow_shifts, self.registry.wake_all)
         self._tasks.spawn(self._collect_states)
         self._tasks.spawn(self._become_ready, {uid_of(pod): "/".join(key_of(pod)) for pod in marked})
 
@@ -262,6 +263,7 @@ class Kubelet:
             unix_ms=WallClock(self._limits),
             lease_fresh=self._lease.fresh,
             receivers=self.registry.receivers,
+            pod_serial=self.registry.pod_serial,
             topics_changed=self.registry.count_receivers,
             call_service=self.call_service,
             sockets=SocketPool(self._gateway, self._host, self._heap, self._limits)

@@ -75,6 +75,7 @@ async def run_control_plane(options: SimOptions, offers: list[Offer]) -> None:
             InProcessTransport(server, credentials.controller_token, loop, NAMES.agent_controllers)
         )
         controllers = Controllers(client, limits, ca_pem)
+        controllers.own_nodes.update(seat.name for seat, _ in offers)
         await controllers.start()
         server.cluster.no_target = controllers.no_restore_target
         server.cluster.device_event = controllers.device_event

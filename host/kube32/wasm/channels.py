@@ -5,7 +5,7 @@ What is published on a topic also lands in the queue of that name. Opening a cha
 
 import threading
 from collections import deque
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 
 from kube32.contract import ABI, Limits
 from kube32.formats.k32s import Channel
@@ -83,6 +83,13 @@ class ChannelTable:
         self.max_open = _MOST["channels"]
         self._hub = hub
         self._open: dict[int, str] = {}
+        self.on_claim: Callable[[], None] = lambda: None
+        """Called on any thread when a claim has changed, once the pod has used k32_interlock."""
+
+    @property
+    def is_any_open(self) -> bool:
+        """Whether the pod has a channel."""
+        return bool(self._open)
 
     def open(self, name: str) -> int:
         """A new handle, the lowest free number from 1."""
@@ -125,6 +132,7 @@ class ChannelTable:
     def interlock(self, name: bytes, operation: int) -> int:
         """k32_interlock, whose names have the scope of a channel's."""
         with self._hub.lock:
+            self._hub.interlocks.listeners[self] = self.on_claim
             return self._hub.interlocks.operate(self, self.namespace, name, operation)
 
     def snapshot(self) -> list[Channel]:

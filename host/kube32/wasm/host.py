@@ -16,6 +16,7 @@ from kube32.wasm.channels import ChannelTable
 from kube32.wasm.files import FileTable
 from kube32.wasm.guard import Guard
 from kube32.wasm.heap import Heap
+from kube32.wasm.idle import Idleness
 from kube32.wasm.sockets import Sockets
 
 _NS_PER_MS = 1_000_000
@@ -199,7 +200,7 @@ class HostServices:
     `blobs` the one with the node's blobs, None if it keeps none, of which the pod may open `blob_names`. `heap` is the
     node's memory for pods. `args` is the argv of a WASI program. `outputs` collects the pins that the pod sets.
     `save_state` and `load_state` use the workload's saved state, and may return an error of the ABI.
-    `guards` returns the present value of the annotation kube32.io/guards.
+    `guards` returns the present value of the annotation kube32.io/guards. `pod_serial` is k32_pod_serial.
     """
 
     log: Callable[[str], None]
@@ -225,3 +226,5 @@ class HostServices:
     guard: Guard | None = None
     sockets: Sockets | None = None
     guards: Callable[[], str] = lambda: ""
+    idleness: Idleness = field(default_factory=Idleness)
+    pod_serial: Callable[[str], int] = lambda _name: 0

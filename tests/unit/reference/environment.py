@@ -28,6 +28,7 @@ DESCRIPTIONS = {
     "KUBE32_MOCKS": "Internal: a file in which `kube32-cli test` stores the responses of its `mock` steps.",
     "KUBE32_MOCKS_PORT": "Internal: the port on which `kube32-cli test` serves its mocks to `k32node`.",
     "KUBE32_NODE_IP": "Internal: `deploy` sets it in a pod with a host port, for Python's `ifconfig`.",
+    "KUBE32_EVERY_TICK": "With `1`, `kube32-sim` and `k32node` skip no tick of an idle pod.",
     "KUBE32_POD_CLOCK": "Internal: a file in which `kube32-cli test` stores the offset of the pods' clock, in ms.",
     "KUBE32_SLOT": "Internal: passes the active OTA slot to a `k32node` child process.",
     "KUBE32_CHIP": "For tests: a file through which `k32node` models a chip's crashes, hangs, Wi-Fi and pins.",

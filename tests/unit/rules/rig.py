@@ -99,6 +99,7 @@ class Rig:
     def __init__(self, text, clock="2026-06-01T12:00+02:00", *, tick_ms=1000, start=True, **readings):
         self.now, self.tick_ms, self.has_events = 0, tick_ms, True
         self.log, self.changes, self.pending = [], [], []
+        self.serials, self.idle_until_ms = {}, 0
         initial = {name: {"on": False} for name in (*SWITCHES, "pump", "gate", "lamp")}
         initial |= {name: {"pressed": False, "presses": 0} for name in ("button", "back-bell")}
         initial |= {name: {"temperature_c": 22.0, "humidity_pct": 45.0} for name in ("air", "attic")}
@@ -262,9 +263,16 @@ class Rig:
         self.log.append(self._read(*text).decode())
 
     def _k32_env_get(self, key, length, pointer, capacity):
-        return self._write(
-            pointer, capacity, {b"POD_UID": b"uid", b"RULES_FILE": self.name}[self._read(key, length)]
-        )
+        variables = {b"POD_UID": b"uid", b"RULES_FILE": self.name, b"K32_IDLE_TICKS": b"1"}
+        value = variables[self._read(key, length)]
+        self._write(pointer, capacity, value)
+        return len(value)
+
+    def _k32_idle_until(self, time_ms):
+        self.idle_until_ms = time_ms
+
+    def _k32_pod_serial(self, pointer, length):
+        return self.serials.get(self._read(pointer, length).decode(), 0)
 
     def _k32_resp_begin(self, status, *_):
         self.status = status

@@ -82,6 +82,27 @@ def test_the_invariants_hold_at_the_pins(node):
 
 
 @pytest.mark.tier("slow")
+@pytest.mark.parametrize("has_python", [False, True])
+def test_skipped_ticks_change_no_history(node, has_python):
+    switch = None if has_python else driver_module("switch")
+    rig = world.World(node, objects.module(), switch, driver_module("light"))
+    ticks = Counter()
+    for file in range(CASES // (200 if has_python else 10)):
+        dice = random.Random(SEED * 1_000_000 + file)
+        rig.has_pulse, rig.has_two_boards = file % 4 == 1, dice.random() < 0.5
+        versions = cases.versions(dice, rig.has_pulse)
+        rig.load([program_for(rig, text) for *_, text in versions])
+        for _ in range(3):
+            steps, has_clock, seen = cases.history(dice), dice.random() < 0.7, {}
+            for skips in (False, True):
+                rig.play(steps, has_clock, with_log=True, skips_ticks=skips)
+                seen[skips] = rig.log.splitlines(), rig.records
+                ticks[skips] += rig.ticks
+            assert seen[True] == seen[False], (file, versions[0][-1], steps)
+    assert ticks[True] < ticks[False] * (1 if has_python else 0.4)
+
+
+@pytest.mark.tier("slow")
 def test_they_hold_for_python_outputs_whose_sensors_fail(node):
     rig = world.World(node, objects.module(), None, driver_module("light"))
     count = min(CASES // 8, 5000)  # each start of a Python pod grows its memory by a page

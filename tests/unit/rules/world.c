@@ -38,6 +38,7 @@ enum { COMMANDS = 3, MOST_RECORDS = 4096 };
 enum { INTERLOCK_READ, INTERLOCK_RELEASE, INTERLOCK_CLAIM };
 // The options of `play`.
 enum { HAS_CLOCK = 1, IS_LOGGING = 2, HAS_PULSE = 4, EVENTS_FIRST = 8, HAS_TWO_BOARDS = 16, RESTORES = 32 };
+enum { SKIPS_TICKS = 64 };
 
 // `rival` is 0, or 1 + COMMANDS * target + value for the command of a second client at the same instant. That
 // arrives between the rules' decision and their first command, if they send one.
@@ -85,6 +86,9 @@ static int32_t claims[OUTPUTS], last_claim, saved[OUTPUTS];
 static int32_t status, http_status, sensed[DEVICES];
 static int64_t now, boot[DEVICES + 1], checkpoint_pod_ms, frozen_at, mount_at;
 static uint8_t level[OUTPUTS];
+// For k32_idle_until and k32_pod_serial.
+static int64_t idle_until[PODS];
+static uint32_t has_hint[PODS], is_woken[PODS], serials[DEVICES], ticks_given;
 #define RULES_BOOT boot[DEVICES]
 
 #define SLOT(type, of, entry) ((type)(uintptr_t)(FIRST_SLOT + (of) * SLOTS + (entry)))
@@ -128,16 +132,52 @@ static uint32_t give(uint32_t at, uint32_t capacity, const char *bytes, uint32_t
     return length < capacity ? length : capacity;
 }
 
+int64_t k32_time_ms(void);
+
+static void wake_all(void) {
+    for (uint32_t which = 0; which < PODS; which++)
+        is_woken[which] = 1;
+}
+
+// Gives the present pod a tick, unless it is idle.
+static int32_t tick(void) {
+    if (has_hint[pod] && !is_woken[pod] && k32_time_ms() < idle_until[pod])
+        return 0;
+    has_hint[pod] = is_woken[pod] = 0;
+    serials[pod] += pod < OUTPUTS;
+    ticks_given++;
+    return SLOT(Call1, pod, TICK)(0);
+}
+
+void EXPORT(k32_idle_until)(uint32_t time_ms) {
+    has_hint[pod] = 1;
+    idle_until[pod] = time_ms;
+}
+
+int32_t EXPORT(k32_pod_serial)(uint32_t name, uint32_t length) {
+    uint32_t device = 0;
+    read_word(name, length - sizeof "driver");
+    while (!is_word(names[device]))
+        device++;
+    return (int32_t)serials[device] + 1;
+}
+
+uint32_t EXPORT(count_ticks)(void) {
+    return ticks_given;
+}
+
 // Passes `out` to a pod as a request or an event.
 static void deliver(uint32_t to, int is_event) {
     const uint32_t caller = pod, length = out_length;
-    pod = to, out_length = reply_length = 0;
+    const int is_get = out[0] == 'G';
+    pod = to, out_length = reply_length = has_hint[to] = 0;
     const uint32_t at = SLOT(Call1, to, ALLOC)(length + 1);
     give(at, length, out, length);
     if (is_event)
         SLOT(Call4, to, EVENT)(at, length, at, 0);
     else
         SLOT(Call2, to, HANDLE)(at, length);
+    serials[to] += to < OUTPUTS && !(is_get && has_hint[to]);
     pod = caller;
 }
 
@@ -255,6 +295,8 @@ int32_t EXPORT(k32_env_get)(uint32_t key, uint32_t length, uint32_t at, uint32_t
     if (is_python() && (is_word("DEVICE_TOPIC") || is_word("DEVICE_INTERVAL_MS") ||
                         is_word(pod == FAN ? "UART1_BAUD" : "CONFIG_ON_PIN")))
         return give_variable(at, capacity, "1200");
+    if (options & SKIPS_TICKS && is_word("K32_IDLE_TICKS"))
+        return give_variable(at, capacity, "1");
     if (options & RESTORES && is_word("CONFIG_RESTORE"))
         return give_variable(at, capacity, "true");
     return is_word("POD_UID")          ? give_variable(at, capacity, "uid")
@@ -270,8 +312,10 @@ int32_t EXPORT(k32_env_get)(uint32_t key, uint32_t length, uint32_t at, uint32_t
 int32_t EXPORT(k32_interlock)(uint32_t name, uint32_t length, uint32_t operation) {
     read_word(name, length);
     const uint32_t member = is_word("relay.on") ? 0 : FAN;
-    if (operation != INTERLOCK_READ)
+    if (operation != INTERLOCK_READ) {
         claims[member] = operation == INTERLOCK_CLAIM ? ++last_claim : 0;
+        is_woken[0] = is_woken[FAN] = 1;
+    }
     return member != pod && options & HAS_TWO_BOARDS ? K32_ERR_NOENT : claims[member];
 }
 
@@ -280,11 +324,11 @@ void EXPORT(esp32_delay_ms)(uint32_t ms) {
     static uint32_t is_waiting;
     const uint32_t caller = pod;
     for (uint32_t output = 0; output < OUTPUTS; output++)
-        boot[output] -= ms;
+        boot[output] -= ms, serials[output]++;
     if (is_waiting++ == 0)
         for (pod = 0; pod < OUTPUTS; pod++)
             if (pod != caller)
-                SLOT(Call1, pod, TICK)(0);
+                tick();
     is_waiting--;
     pod = caller;
 }
@@ -384,7 +428,7 @@ static void deliver_events(void) {
 
 static void tick_rules(void) {
     pod = RULES;
-    for (int count = 0; !is_frozen && SLOT(Call1, RULES, TICK)(0) && count < 4; count++)
+    for (int count = 0; !is_frozen && tick() && count < 4; count++)
         ;
     deliver_events();
 }
@@ -393,6 +437,7 @@ static void end_driver(uint32_t which) {
     pod = which;
     set_level(0);
     claims[which] = K32_ERR_NOENT;
+    wake_all();
 }
 
 static void start(uint32_t which) {
@@ -405,13 +450,15 @@ static void start(uint32_t which) {
         mounted = version, is_frozen = 0;
     if (SLOT(Call0, which, INIT)())
         __builtin_trap();
+    is_woken[which] = 1;
     if (which != RULES)
-        SLOT(Call1, which, TICK)(0);
+        tick();
 }
 
 static void power_on(int32_t sensors) {
     for (uint32_t device = AIR; device < DEVICES; device++) {
         boot[device] = now - 1;
+        serials[device]++;
         if (sensors && device != BUTTON)
             sensed[device] = sensors;
     }
@@ -426,15 +473,18 @@ static void restore(const char *memory, int64_t pod_ms) {
     pod = RULES, mounted = version, is_frozen = 0, RULES_BOOT = now - pod_ms;
     give(0, MEMORY_BYTES, memory, MEMORY_BYTES);
     SLOT(Call0, RULES, RESTORED)();
+    is_woken[RULES] = 1;
 }
 
 static void perform(Step step) {
     switch (step.operation) {
     case SENSE:
         sensed[step.target] = step.value, pending |= 1u << step.target;
+        serials[step.target]++;
         break;
     case PRESS:
         presses++, pending |= 1u << BUTTON;
+        serials[BUTTON]++;
         break;
     case COMMAND:
         send_command(step.target, step.value);
@@ -447,6 +497,7 @@ static void perform(Step step) {
         break;
     case EDIT:
         version = step.value, mount_at = now + FILE_DELAY_MS;
+        wake_all();
         put("POST /uid\n\n");
         __builtin_memcpy(out + out_length, shared.programs[version].bytes, shared.programs[version].length);
         out_length += shared.programs[version].length;
@@ -461,6 +512,7 @@ static void perform(Step step) {
         break;
     case THAW: // without a wall clock, an event has to show the pod that time has passed
         is_frozen = 0, RULES_BOOT += now - frozen_at, pending = options & HAS_CLOCK ? 0 : (1u << DEVICES) - 1;
+        is_woken[RULES] = 1;
         break;
     case CHECKPOINT:
     case MIGRATE:
@@ -493,7 +545,7 @@ void EXPORT(play)(uint32_t count, uint32_t chosen) {
     for (uint32_t which = 0; which < PODS && !was_started; which++)
         SLOT(Read, which, READ)(pristine[which], 0, which == RULES ? MEMORY_BYTES : PAGE_BYTES);
     was_started = 1;
-    shared.record_count = 0;
+    shared.record_count = ticks_given = 0;
     for (uint32_t output = 0; output < OUTPUTS; output++) {
         level[output] = 0;
         saved[output] = K32_ERR_NOENT;
@@ -514,7 +566,7 @@ void EXPORT(play)(uint32_t count, uint32_t chosen) {
             now += TICK_MS;
             mounted = now >= mount_at && !is_frozen ? version : mounted;
             for (pod = 0; pod < OUTPUTS; pod++)
-                SLOT(Call1, pod, TICK)(0);
+                tick();
             if (options & EVENTS_FIRST)
                 deliver_events();
             tick_rules();

@@ -144,10 +144,11 @@ class World:
             at = number * _PROGRAM.size
             _PROGRAM.pack_into(self._programs, at, len(program), len(file), program, file, guards)
 
-    def play(self, steps, has_clock, *, with_log=False, events_first=False):
+    def play(self, steps, has_clock, *, with_log=False, events_first=False, skips_ticks=True):
         """Returns world.c's Sample for each step."""
         self._steps[: 8 * len(steps)] = b"".join(map(_packed, steps))
         options = (has_clock, with_log, self.has_pulse, events_first, self.has_two_boards, self.restores)
+        options += (skips_ticks,)
         self._play(self.store, len(steps), sum(bool(each) << bit for bit, each in enumerate(options)))
         samples = bytes(self._samples[: 8 * len(steps)])
         return [
@@ -160,6 +161,11 @@ class World:
         """Those of the last history, in order."""
         end = 4 + _RECORD.size * struct.unpack_from("<I", self._records)[0]
         return [*map(Record._make, _RECORD.iter_unpack(self._records[4:end]))]
+
+    @property
+    def ticks(self):
+        """How many the pods have had in the last history."""
+        return self.exports["count_ticks"](self.store)
 
     @property
     def log(self):

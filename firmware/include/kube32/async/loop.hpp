@@ -8,8 +8,10 @@
 #pragma once
 
 #include "kube32/async/task.hpp"
+#include "kube32/base/interrupts.hpp"
 #include "kube32/platform/mutex.hpp"
 
+#include <array>
 #include <cstdint>
 #include <memory>
 #include <vector>
@@ -86,6 +88,8 @@ class Loop {
     void post(std::unique_ptr<Message> message);
     // Wakes somebody in the next turn.
     void soon(Waiter &waiter) { ready_.add(waiter); }
+    // Wakes somebody after the next interrupt with this cause. It does nothing for one who already waits.
+    void listen(interrupts::Cause cause, Waiter &waiter);
 
     // Milliseconds of a clock that never goes back.
     uint64_t now_ms() const;
@@ -112,6 +116,8 @@ class Loop {
         std::coroutine_handle<> who_;
     };
     Sleep sleep(uint32_t ms) { return Sleep(*this, ms); }
+    // The time until the next multiple of a period. Periodic work that waits for it shares one turn.
+    uint32_t until_beat(uint32_t period_ms) const;
 
     class Yield final : Waiter {
       public:
@@ -158,11 +164,13 @@ class Loop {
     struct Poll;
     void turn();
     void deliver();
+    void wake_listeners();
     int wait_ms() const;
 
     Waiters ready_;
     Waiters timers_;
     Waiters sockets_;
+    std::array<Waiters, interrupts::cause_count> listeners_;
     std::unique_ptr<Poll> poll_;
     uint64_t woken_ms_ = 0; // when the one who runs now began
     Mutex mutex_;

@@ -46,6 +46,11 @@ class Claim {
     Bits rewired_by(const wasm::DeviceCall &call) const;
     // The size of a UART's receive buffer if it has overflowed since the last read, else 0.
     uint32_t overflowed_bytes(uint32_t port);
+    bool has_debounced_inputs() const;
+    // Whether only an interrupt can bring a change of its debounced and watched inputs that it has not read.
+    bool are_inputs_settled();
+    // Counts its debounced inputs as read just now.
+    void catch_up_inputs();
 
   private:
     friend class SignalCalls;

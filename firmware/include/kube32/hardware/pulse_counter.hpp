@@ -10,7 +10,8 @@ struct PulseCount {
     int32_t count; // or an error of the pod ABI
     // Microseconds: when the latest pulse and the one before it began (0 if there was none), and now.
     std::array<uint64_t, 3> times;
-    bool level = false; // the accepted one
+    bool level = false;      // the accepted one
+    bool is_settled = false; // the pin has that level
 };
 
 // A level is accepted once it has lasted `min_us`, and each accepted change to `active` is a pulse.
@@ -43,7 +44,8 @@ class PulseCounter {
             return {abi::K32_ERR_IO, {}};
         }
         settle(level, now_us);
-        return {int32_t(count_ & INT32_MAX), {latest_us_, previous_us_, now_us}, accepted_};
+        return {
+            int32_t(count_ & INT32_MAX), {latest_us_, previous_us_, now_us}, accepted_, level_ == accepted_};
     }
 
   private:

@@ -36,6 +36,8 @@ class Pins {
     virtual int32_t open_counter(uint32_t unit, uint32_t pin, bool active, uint32_t min_us) = 0;
     virtual void close_counter(uint32_t pin) = 0;
     virtual PulseCount poll_counter(uint32_t unit, uint32_t pin) = 0;
+    // Whether a model has edges to come on these pins, which it applies only when they are polled.
+    virtual bool has_pending_edges(Bits) { return false; }
     virtual int32_t open_adc(uint32_t channel) = 0;
     virtual int32_t read_adc(uint32_t channel) = 0;
     // A calibrated reading.

@@ -66,8 +66,10 @@ class ChannelTable {
     void close_all();
     // Their names have the scope of a channel's.
     int32_t interlock(std::string_view name, uint32_t operation) {
+        has_interlocks_ = true;
         return hub_.interlocks_.operate(this, space_, name, operation);
     }
+    bool has_interlocks() const { return has_interlocks_; }
 
     // The open channels by handle, and opening them again under their handles.
     uint32_t count() const { return uint32_t(open_.size()); }
@@ -85,6 +87,7 @@ class ChannelTable {
     ChannelHub &hub_;
     std::string space_;
     std::vector<Open> open_;
+    bool has_interlocks_ = false;
 };
 
 } // namespace kube32::wasm

@@ -109,6 +109,11 @@ class PodServices {
     virtual std::optional<std::string_view> env(std::string_view name) = 0;
     // The present value of the annotation kube32.io/guards.
     virtual std::string guards() { return {}; }
+    // Whether `idle_until` has an effect.
+    virtual bool skips_ticks() { return false; }
+    // As k32_idle_until and k32_pod_serial.
+    virtual void idle_until(uint32_t) {}
+    virtual int32_t pod_serial(std::string_view) { return 0; }
     // For WASI: an entry of argv, and of the environment sorted by name. Nothing past the last.
     virtual std::optional<JoinedString> argument(uint32_t) { return std::nullopt; }
     virtual std::optional<JoinedString> variable(uint32_t) { return std::nullopt; }

@@ -196,6 +196,9 @@ void portENTER_CRITICAL(portMUX_TYPE *lock);
 void portEXIT_CRITICAL(portMUX_TYPE *lock);
 void portENTER_CRITICAL_ISR(portMUX_TYPE *lock);
 void portEXIT_CRITICAL_ISR(portMUX_TYPE *lock);
+void portENTER_CRITICAL_SAFE(portMUX_TYPE *lock);
+void portEXIT_CRITICAL_SAFE(portMUX_TYPE *lock);
+void portYIELD_FROM_ISR();
 
 // --- freertos/task.h
 using TaskHandle_t = struct tskTaskControlBlock *;
@@ -243,6 +246,7 @@ SemaphoreHandle_t xSemaphoreCreateRecursiveMutex();
 void vSemaphoreDelete(SemaphoreHandle_t semaphore);
 BaseType_t xSemaphoreTake(SemaphoreHandle_t semaphore, TickType_t ticks);
 BaseType_t xSemaphoreGive(SemaphoreHandle_t semaphore);
+BaseType_t xSemaphoreGiveFromISR(SemaphoreHandle_t semaphore, BaseType_t *must_yield);
 BaseType_t xSemaphoreTakeRecursive(SemaphoreHandle_t semaphore, TickType_t ticks);
 BaseType_t xSemaphoreGiveRecursive(SemaphoreHandle_t semaphore);
 
@@ -398,6 +402,10 @@ extern netif *netif_default;
 // --- lwip/tcpip.h
 err_t tcpip_input(pbuf *frame, netif *interface);
 
+// --- lwip/sys.h
+using sys_sem_t = SemaphoreHandle_t;
+sys_sem_t *sys_thread_sem_get();
+
 // --- lwip/sockets.h
 int lwip_poll(struct pollfd *sockets, unsigned long count, int timeout_ms);
 
@@ -449,9 +457,10 @@ err_t etharp_request(netif *interface, const ip4_addr_t *address);
 struct esp_sntp_config_t {
     bool wait_for_sync;
     bool start;
+    void (*sync_cb)(struct timeval *now);
     const char *server;
 };
-#define ESP_NETIF_SNTP_DEFAULT_CONFIG(server) {true, true, server}
+#define ESP_NETIF_SNTP_DEFAULT_CONFIG(server) {true, true, nullptr, server}
 esp_err_t esp_netif_sntp_init(const esp_sntp_config_t *config);
 esp_err_t esp_netif_sntp_start();
 

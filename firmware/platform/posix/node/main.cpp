@@ -51,6 +51,7 @@ volatile std::sig_atomic_t signals = 0;
 void on_signal(int number) {
     if (signals == 0 || number == SIGINT) {
         signals = signals + 1;
+        interrupts::raise(interrupts::stop); // the signal also ends the loop's wait
     }
 }
 
@@ -243,6 +244,7 @@ async::Task<void> live(async::Loop &loop, const node::CommandLine &line, Process
                        node::Commands &commands, node::Updates &updates, int &code) {
     async::Tasks background(loop);
     background.spawn(updates.judge(loop));
+    background.spawn(node::follow_shifted_clock(loop));
     std::optional<node::TimerThread> supervisor;
     if (process.chip != nullptr) {
         background.spawn(process.chip->beat(loop, commands));

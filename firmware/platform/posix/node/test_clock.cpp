@@ -1,8 +1,10 @@
 // host/kube32/system/virtual_time/protocol.py describes the messages.
 #include "test_clock.hpp"
 
+#include "kube32/base/interrupts.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/platform/heap.hpp"
+#include "kube32/platform/pod_clock.hpp"
 #include "kube32/platform/system.hpp"
 #include "kube32/platform/virtual_time.hpp"
 
@@ -87,7 +89,7 @@ class TestClock final : public platform::VirtualTime {
                 has_traffic_ = true; // reading makes room for a sender
                 return ready;
             }
-            if (now_ms_ >= timer_ms) {
+            if (now_ms_ >= timer_ms || interrupts::is_any_raised()) {
                 return 0;
             }
             const uint64_t due_ms = std::min(timer_ms, alarm_ms_);
@@ -242,6 +244,7 @@ class TestClock final : public platform::VirtualTime {
     }
 
     void take_turn() {
+        const int64_t pod_offset_ms = turn_.pod_offset_ms;
         auto *const into = reinterpret_cast<char *>(&turn_);
         for (size_t filled = 0; filled < sizeof turn_;) {
             const ssize_t got = read(runner_, into + filled, sizeof turn_ - filled);
@@ -249,6 +252,9 @@ class TestClock final : public platform::VirtualTime {
                 _exit(EXIT_FAILURE);
             }
             filled += size_t(std::max<ssize_t>(got, 0));
+        }
+        if (turn_.pod_offset_ms != pod_offset_ms) {
+            interrupts::raise(interrupts::clock);
         }
         has_traffic_ = false;
         quiet_.clear();
@@ -268,6 +274,21 @@ class TestClock final : public platform::VirtualTime {
 };
 
 } // namespace
+
+async::Task<void> follow_shifted_clock(async::Loop &loop) {
+    constexpr uint32_t shift_poll_ms = 50;
+    if (std::getenv("KUBE32_POD_CLOCK") == nullptr || platform::virtual_time() != nullptr) {
+        co_return;
+    }
+    for (int64_t known_ms = 0;;) {
+        co_await loop.sleep(shift_poll_ms);
+        const uint64_t pod_ms = platform::pod_unix_ms();
+        const int64_t offset_ms = pod_ms == 0 ? 0 : int64_t(pod_ms - loop.now_ms());
+        if (std::abs(offset_ms - std::exchange(known_ms, offset_ms)) > shift_poll_ms / 2) {
+            interrupts::raise(interrupts::clock);
+        }
+    }
+}
 
 Error join_test_clock() {
     const char *address = std::getenv("KUBE32_VIRTUAL_TIME");

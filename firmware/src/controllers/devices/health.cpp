@@ -23,6 +23,7 @@ std::string outcome_of(const Value &report) {
 
 HealthChecks::HealthChecks(Cluster &in, Controller &devices) : Controller(in), devices_(devices) {
     cluster.device_listener = this;
+    cluster.loop.listen(interrupts::lost_event, on_loss_);
 }
 
 HealthChecks::~HealthChecks() {
@@ -35,9 +36,23 @@ Value HealthChecks::follow(const Value &device, const Value &pod) {
     Value &entry = known_.edit(key);
     if (!entry.is("run", run)) {
         entry = make_json("{run:$}", run);
+        if (!device.at("spec.image") && !cluster.own_node.empty() && node_of(pod) == cluster.own_node) {
+            entry.set("reliable", true);
+        }
     }
     add(key);
     return entry;
+}
+
+// Each reliable driver is checked as if it were not.
+void HealthChecks::distrust_events() {
+    cluster.loop.listen(interrupts::lost_event, on_loss_);
+    for (Member &entry : known_.edit_each()) {
+        if (entry["reliable"]) {
+            entry.set("doubted", true);
+            add(entry.key());
+        }
+    }
 }
 
 Failure HealthChecks::reconcile(std::string_view key) {
@@ -47,13 +62,16 @@ Failure HealthChecks::reconcile(std::string_view key) {
     }
     const auto now_ms = int64_t(cluster.loop.now_ms());
     const int64_t quiet_ms = (*entry)["quiet_since"].integer() + devices::report_quiet_ms;
-    if (const int64_t left_ms = std::min((*entry)["due"].integer(), quiet_ms) - now_ms; left_ms > 0) {
+    const int64_t due_ms = (*entry)["due"].integer();
+    const bool trusts_events = (*entry)["reliable"] && !(*entry)["doubted"] && (*entry)["health"];
+    if (const int64_t left_ms = (trusts_events ? due_ms : std::min(due_ms, quiet_ms)) - now_ms; left_ms > 0) {
         add_after(key, uint64_t(left_ms));
         return {};
     }
     Value device = cluster.get(Kind::Device, key);
     if (device.is("status.phase", "Running")) { // else `follow` is called again when it is
         entry->update(make_json("{busy:true,last:$,due:$}", now_ms, now_ms + devices::report_check_ms));
+        entry->erase("doubted");
         cluster.tasks.spawn(check(std::move(device), cat((*entry)["run"])));
     }
     return {};

@@ -32,13 +32,22 @@ class HealthChecks final : public Controller, public api::DeviceListener {
         uint32_t pause_ms = 0; // after the last check
     };
 
+    struct LossListener final : async::Waiter {
+        explicit LossListener(HealthChecks &of) : checks(of) {}
+        void wake() override { checks.distrust_events(); }
+        HealthChecks &checks;
+    };
+
+    void distrust_events();
     std::shared_ptr<NodeQueue> queue_of(std::string_view node);
     async::Task<void> check(Value device, std::string run);
     void record(const std::string &key, const Value &report);
 
     Controller &devices_;
     // By key: the container's run, the last outcome seen, the times of the last and next check, the result.
+    // "reliable": a built-in driver publishes each change, and on this node no event gets lost unnoticed.
     Value known_;
+    LossListener on_loss_{*this};
     std::vector<std::shared_ptr<NodeQueue>> queues_;
 };
 

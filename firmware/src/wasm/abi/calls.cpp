@@ -106,6 +106,16 @@ uint64_t HostCall::answered(const Outcome &outcome) {
     return result(body.size() > a[9] && status > 0 ? int32_t(K32_ERR_TOOBIG) : status);
 }
 
+uint64_t HostCall::k32_pod_serial() {
+    if (denied()) {
+        return result(K32_ERR_PERM);
+    }
+    if (a[1] > url_bytes || !memory.holds(a[0], a[1])) {
+        return result(K32_ERR_FAULT);
+    }
+    return result(services().pod_serial(text(a[0], a[1])));
+}
+
 uint64_t HostCall::k32_http_status() {
     return result(host.http_status_);
 }

@@ -40,9 +40,13 @@ uint64_t HostCall::k32_env_get() {
         return result(K32_ERR_FAULT);
     }
     const std::string_view name = text(a[0], a[1]);
-    const std::string guards = name == names::variable_guards ? services().guards() : std::string();
-    const std::optional<std::string_view> value =
-        guards.empty() ? services().env(name) : std::string_view(guards);
+    std::string own; // the value of a variable that the node provides
+    if (name == names::variable_guards) {
+        own = services().guards();
+    } else if (name == names::variable_idle && services().skips_ticks()) {
+        own = "1";
+    }
+    const std::optional<std::string_view> value = own.empty() ? services().env(name) : std::string_view(own);
     if (!value) {
         return result(-1);
     }
@@ -86,6 +90,11 @@ uint64_t HostCall::esp32_delay_ms() {
     const auto ms =
         std::min<uint64_t>(uint64_t(std::max<int32_t>(0, int32_t(a[0]))), limits::pod_sleep_max_ms);
     return ms == 0 ? 0 : pause({Wish::Kind::time, uint32_t(ms), 0, {}});
+}
+
+uint64_t HostCall::k32_idle_until() {
+    services().idle_until(a[0]);
+    return 0;
 }
 
 uint64_t HostCall::k32_exit() {

@@ -22,6 +22,19 @@ _LONG_LOOP = """(local i32)
   (loop (br_if 0 (i32.lt_u (local.tee 0 (i32.add (local.get 0) (i32.const 1))) (i32.const 2000000))))"""
 _START_FUNCTION = """(module (import "env" "k32_log" (func $log (param i32 i32))) (memory (export "memory") 1)
   (data (i32.const 0) "first words") (func $first {}) (start $first) (func (export "_start")))"""
+# It counts its ticks and is always idle, except after a POST.
+_IDLER = """(module (import "env" "k32_idle_until" (func $until (param i32)))
+  (import "env" "k32_time_ms" (func $now (result i64)))
+  (import "env" "k32_resp_begin" (func $begin (param i32 i32 i32)))
+  (import "env" "k32_resp_write" (func $write (param i32 i32) (result i32))) (memory (export "memory") 1)
+  (func $idle (call $until (i32.add (i32.wrap_i64 (call $now)) (i32.const 3600000))))
+  (func (export "k32_alloc") (param i32) (result i32) (i32.const 16))
+  (func (export "k32_tick") (param i32) (result i32)
+    (i32.store (i32.const 0) (i32.add (i32.load (i32.const 0)) (i32.const 1))) (call $idle) (i32.const 0))
+  (func (export "k32_handle") (param i32 i32) (result i32)
+    (if (i32.eq (i32.load8_u (i32.const 16)) (i32.const 71)) (then (call $idle)))
+    (call $begin (i32.const 200) (i32.const 0) (i32.const 0))
+    (call $write (i32.const 0) (i32.const 4))))"""
 _LOG = "(call $log (i32.const 0) (i32.const 11))"
 
 
@@ -305,6 +318,35 @@ async def ticks(s: Session) -> None:
     count, now_ms = (one.result for one in await fast.run(("load", agent.TICKS), ("k32_time_ms",)))
     s.expect(f"{count} ticks in {now_ms} ms are at least 20 ms apart", count <= now_ms / 20 + 2)
     s.expect("ticks with a long interval", await slow.result("load", agent.TICKS), 1)
+
+
+@scenario(on_node=True, pods=2)
+async def idle_ticks(s: Session) -> None:
+    """An idle pod gets one tick after a request or a changed annotation. A GET leaves its serial as it is."""
+    options = pods.inline(_IDLER)
+    options["annotations"][NAMES.ann_tick_interval] = "10"
+    await pods.run_pod(s, "idler", **options)
+    observer = await agent.start(s, "observer", grants=["SERVICE_CALL"])
+    path = s.path("Pod", "idler", "proxy/")
+
+    async def state() -> tuple[int, int]:
+        await asyncio.sleep(0.2)
+        response = await s.send("GET", path)
+        s.expect("the status of a GET", response.code, 200)
+        count = int.from_bytes(response.data, "little")
+        return count, await observer.result("k32_pod_serial", "idler")
+
+    count, serial = await s.until("the first tick", state, all)
+    s.expect("ticks and serial while it is idle", await state(), (count, serial))
+    await s.send("POST", path, b"", OCTETS)
+    found = await s.until("a tick after a POST", state, lambda now: now[0] > count and now[1])
+    s.expect("ticks after a POST", found[0], count + 1)
+    s.expect("the serial has changed", found[1] != serial)
+    await s.patch("Pod", "idler", metadata={"annotations": {"example.com/note": "new"}})
+    found = await s.until("a tick after a changed annotation", state, lambda now: now[0] > count + 1)
+    s.expect("ticks after a changed annotation", found[0], count + 2)
+    s.expect("the serial of a missing pod", await observer.result("k32_pod_serial", "nobody"), 0)
+    s.expect("the serial of a pod in a call", await observer.result("k32_pod_serial", "observer"), 0)
 
 
 @scenario(

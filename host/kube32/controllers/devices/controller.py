@@ -5,7 +5,7 @@ Garbage collection removes them with the Device, except the pod of a user's driv
 
 import asyncio
 import re
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.events import EventRecorder
@@ -50,7 +50,15 @@ _NAMED_DEVICE = re.compile(r"\{([a-z0-9-]{1,57})\.")
 class DeviceController:
     """`watches` has the informers of Device, Pod, Service, Node, Namespace, Module, and `rules` (their ConfigMaps)."""
 
-    def __init__(self, client: ApiClient, watches: Mapping[str, Informer], events: EventRecorder) -> None:
+    def __init__(
+        self,
+        client: ApiClient,
+        watches: Mapping[str, Informer],
+        events: EventRecorder,
+        own_nodes: Collection[str] = (),
+    ) -> None:
+        """`own_nodes` run in the control plane's process."""
+        self._own_nodes = own_nodes
         self._client = client
         self._watches = watches
         self._events = events
@@ -197,7 +205,8 @@ class DeviceController:
         node = spec_of(device).get("nodeName") or node_of(pod) or status_of(device).get("nodeName", "")
         health, cause = "", message
         if phase == "Running":
-            health, cause = self.health.follow(key_of(device), pod)
+            is_reliable = not spec_of(device).get("image") and node_of(pod) in self._own_nodes
+            health, cause = self.health.follow(key_of(device), pod, is_reliable=is_reliable)
         else:
             self.health.forget(key_of(device))
         if phase == "Pending" and spec_of(device).get("nodeName") and not self._watches["Node"].get("", node):

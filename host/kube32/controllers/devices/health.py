@@ -59,13 +59,18 @@ class HealthChecks:
         self._nodes: dict[str, _NodeQueue] = {}
         self._tasks = Tasks()
 
-    def follow(self, key: Key, pod: Obj) -> tuple[str, str]:
-        """Returns the health and its message, as far as they are known. Starts a check if one is due."""
+    def follow(self, key: Key, pod: Obj, *, is_reliable: bool = False) -> tuple[str, str]:
+        """Returns the health and its message, as far as they are known. Starts a check if one is due.
+
+        `is_reliable`: the driver publishes each change, and its events cross no network, so its silence needs no check.
+        """
         run = uid_of(pod), (status_of(pod).get("containerStatuses") or [{}])[0].get("restartCount", 0)
         known, now = self._known.get(key), asyncio.get_running_loop().time()
         if known is None or known.run != run:
             known = self._known[key] = _Known(run)
-        due = min(known.due, known.quiet_since + REPORTS["quiet_ms"] / 1000)
+        due = known.due
+        if not (is_reliable and known.health):
+            due = min(due, known.quiet_since + REPORTS["quiet_ms"] / 1000)
         if not known.is_busy and due > now:
             self._queue.add_after(key, due - now)
         elif not known.is_busy:

@@ -42,8 +42,8 @@ from http import HTTPStatus
 from typing import Any, Literal
 
 from kube32.contract import Limits, text
-from kube32.contract.hardware import HARDWARE_LIMITS
 from kube32.formats.k32s import HeldEvent, Snapshot
+from kube32.kubelet.calls._idling import Idling, now_ms
 from kube32.kubelet.calls._socket_requests import SocketRequests
 from kube32.kubelet.calls.calls import Exit, Exits, NotDelivered, RunSettings
 from kube32.kubelet.calls.doorbell import new_doorbell
@@ -56,7 +56,6 @@ FENCE = "fence"
 """Holder of the freeze of a node that may have been declared lost."""
 
 _START = "start"
-_EDGE_POLL_S = HARDWARE_LIMITS.edge_poll_ms / 1000
 
 
 class NotRunning(Exception):
@@ -94,6 +93,7 @@ class PodThread:
         self._lock = threading.RLock()
         self._bell = new_doorbell(self._lock)
         self._backlog = Backlog(settings.held, settings.tick_ms, limits)
+        self._idling = Idling(self._backlog.ticks, instance.services, lambda: self._post(self.wake))
         self._holders: set[str] = set()
         # Wall clock in ms at the freeze, which its snapshots carry; None: not frozen.
         self._frozen: int | None = None
@@ -166,6 +166,19 @@ class PodThread:
     def starting(self) -> bool:
         """Whether a restored pod has not been let serve yet."""
         return self.settings.restored and (not self._begun or _START in self._holders)
+
+    @property
+    def serial(self) -> int:
+        """What k32_pod_serial returns for this pod. Any thread."""
+        is_serving = self._begun and not (self._ended or self._stopping or self._holders)
+        is_ready = is_serving and self._takes_requests and self._running is None and not self._backlog.full
+        return self.instance.services.idleness.serial if is_ready else 0
+
+    def wake(self) -> None:
+        """Something has changed that an idle pod would notice in its next tick."""
+        with self._lock:
+            self._idling.wake()
+            self._bell.ring()
 
     @property
     def _takes_requests(self) -> bool:
@@ -327,6 +340,7 @@ class PodThread:
         return bool(self._holders) and self._frozen is None and not self._owes_calls()
 
     def _enter_freeze(self) -> None:
+        self._idling.wake()
         self._clock.freeze()
         self._frozen = self.instance.services.unix_ms()
         self.luggage = {}
@@ -343,7 +357,8 @@ class PodThread:
         self.luggage = {}
         self._clock.thaw()
         self._backlog.events.thaw()
-        self._backlog.ticks.start(time.monotonic(), at_once=tick_at_once)
+        self._backlog.ticks.start(now_ms(), at_once=tick_at_once)
+        self.instance.services.idleness.advance_serial()
 
     # --- stopping ---
 
@@ -383,6 +398,7 @@ class PodThread:
         for waiter in waiters:
             self._post(_settle, waiter, False)
         self._edges.close()
+        self._idling.close()
         self.instance.close()
         self._post(self._on_exit, exit_)
 
@@ -414,7 +430,8 @@ class PodThread:
         """A pod that takes calls: makes them until it is to stop."""
         with self._lock:
             self._running = None
-            self._backlog.ticks.start(time.monotonic(), at_once=True)
+            self._backlog.ticks.start(now_ms(), at_once=True)
+            self.instance.services.idleness.advance_serial()
             self._begun = True
             if self.settings.restored:
                 self._holders.add(_START)
@@ -469,15 +486,18 @@ class PodThread:
                 if self._frozen is not None:
                     self._bell.wait()
                     continue
-                now = time.monotonic()
+                self._idling.follow_inputs()
+                now = now_ms()
                 if self._edges.take_news() or self._has_socket_news:
                     self._backlog.ticks.start(now, at_once=True)
                 is_last = self._owes_stop_call() and not self._owes_response()
                 call: Call | None = "stop" if is_last else self._backlog.pick(now)
                 if call is None:
-                    wait_s = self._backlog.ticks.wait_s(now)
-                    self._bell.wait(min(wait_s, _EDGE_POLL_S) if wait_s and self._edges.watches else wait_s)
+                    self._bell.wait(self._idling.wait_s())
                 elif self._allowed():
+                    self._idling.begin_call(is_tick=call == "tick")
+                    if call == "tick":
+                        self._backlog.pop_tick(now)
                     self._running = call
                     return self._jobs[call]
 
@@ -490,9 +510,10 @@ class PodThread:
     def _run_tick(self) -> None:
         self._has_socket_news = False
         again_ms = self.instance.tick()
+        if again_ms is not None:
+            with self._lock:
+                self._backlog.ticks.again(now_ms(), again_ms)
         self._call_ends()
-        with self._lock:
-            self._backlog.ticked(time.monotonic(), again_ms)
 
     def _run_stop(self) -> None:
         self._stop_call = "made"
@@ -525,6 +546,7 @@ class PodThread:
     def _call_ends(self) -> None:
         self._time.note()
         with self._lock:
+            self._idling.end_call(is_get=self._served is not None and self._served.method == "GET")
             self._running = self._served = None
             if self._should_freeze() and not self._stopping:
                 self._enter_freeze()

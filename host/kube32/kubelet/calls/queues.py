@@ -91,35 +91,62 @@ class EventQueue:
 
 
 class Ticks:
-    """When the next tick is due. Times are seconds of one clock. Without an interval there are no ticks."""
+    """When the next tick is due. firmware/src/kubelet/ticks.hpp gives the same results.
+
+    Times are whole milliseconds of one clock. Without an interval there are no ticks. An idle pod skips whole ticks,
+    so those that remain come at the same times as without skipping.
+    """
 
     def __init__(self, interval_ms: int | None) -> None:
-        self._interval_s = (interval_ms or 0) / 1000
-        self._next: float | None = None
+        self._interval_ms = self._step_ms = interval_ms or 0
+        self._next_ms = 0
+        self.idle_until_ms = 0
+        self.is_woken = False
+        """It cannot become idle before its next tick."""
 
-    def start(self, now: float, *, at_once: bool = False) -> None:
+    def start(self, now_ms: int, *, at_once: bool = False) -> None:
         """After a start, a thaw or a restore: the first tick comes one interval later, or at once."""
-        if self._interval_s:
-            self._next = now if at_once else now + self._interval_s
+        self.wake(now_ms)
+        self._step_ms = self._interval_ms
+        self._next_ms = now_ms if at_once else now_ms + self._interval_ms
 
-    def due(self, now: float) -> bool:
+    @property
+    def due_ms(self) -> int | None:
+        """The time of the next tick, or None without ticks."""
+        return self._first_due_ms() if self._interval_ms else None
+
+    def is_due(self, now_ms: int) -> bool:
         """Whether a tick is due."""
-        return self._next is not None and now >= self._next
+        return self._interval_ms != 0 and now_ms >= self._first_due_ms()
 
-    def wait_s(self, now: float) -> float | None:
-        """Seconds until the next tick, None without ticks."""
-        return None if self._next is None else max(0.0, self._next - now)
+    def wake(self, now_ms: int) -> None:
+        """Ends the idleness, and prevents another until the pod has had a tick."""
+        self.begin_call(now_ms)
+        self.is_woken = True
 
-    def ticked(self, now: float, again_ms: int | None = None) -> None:
-        """A tick is done. Missed ticks become one: the next is the first that is still to come.
+    def begin_call(self, now_ms: int) -> None:
+        """A request or an event ends the idleness, but its handler may begin another."""
+        self._next_ms = min(self._first_due_ms(), self._first_from(now_ms + 1))
+        self.idle_until_ms = 0
 
-        `again_ms`: the pod wants the next one after this time instead.
-        """
-        if again_ms is not None:
-            self._next = now + again_ms / 1000
-        elif self._next is not None:
-            behind = max(0.0, now - self._next)
-            self._next += self._interval_s * (1 + int(behind / self._interval_s))
+    def begin_tick(self, now_ms: int) -> None:
+        """The due tick also stands for those that were missed."""
+        self._next_ms, self._step_ms = self._first_due_ms(), self._interval_ms
+        self._next_ms = self._first_from(now_ms + 1)
+        self.idle_until_ms, self.is_woken = 0, False
+
+    def again(self, now_ms: int, step_ms: int) -> None:
+        """The tick that has just ended wants the next one after this time."""
+        self._next_ms, self._step_ms = now_ms + step_ms, step_ms
+
+    def _first_due_ms(self) -> int:
+        return self._next_ms if self.is_woken else self._first_from(self.idle_until_ms)
+
+    def _first_from(self, at_ms: int) -> int:
+        """The first tick that is not before this time."""
+        if at_ms <= self._next_ms or not self._step_ms:
+            return self._next_ms
+        return at_ms + (self._next_ms - at_ms) % self._step_ms
 
 
 class Backlog:
@@ -145,22 +172,23 @@ class Backlog:
         """Puts a request behind the others."""
         self._requests.append(request)
 
-    def pick(self, now: float) -> Waits | None:
+    def pick(self, now_ms: int) -> Waits | None:
         """The call to make next, None if there is nothing to do."""
         while self._requests and self._requests[0].done.cancelled():
             self._requests.popleft()
         if self.events.come_first:
             return "event"
-        if self.ticks.due(now) and not (self._has_just_ticked and (self._requests or self.events)):
+        if self.ticks.is_due(now_ms) and not (self._has_just_ticked and (self._requests or self.events)):
             return "tick"
         if self._requests and not (self.events and self._events_turn):
             return "request"
+        self._has_just_ticked = False
         return "event" if self.events else None
 
-    def ticked(self, now: float, again_ms: int | None = None) -> None:
-        """The tick that was picked is done. See `Ticks.ticked`."""
+    def pop_tick(self, now_ms: int) -> None:
+        """Begins the tick that was picked."""
         self._has_just_ticked = True
-        self.ticks.ticked(now, again_ms)
+        self.ticks.begin_tick(now_ms)
 
     def pop_event(self) -> HeldEvent:
         """Takes out the event that was picked. A request goes before the next one."""

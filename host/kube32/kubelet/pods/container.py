@@ -138,6 +138,7 @@ class Container:
         """The pod has changed: a start that waits is tried again, and the mounted fields are updated."""
         self._nudged.set()
         if self.current is not None:
+            self.current.thread.wake()  # its guards may have changed
             self.current.prepared.refresher.refresh_now()
 
     def renew(self) -> None:
@@ -443,6 +444,7 @@ class Container:
         else:
             self.record.name_run(self._context.uid, run.digest, count)
         thread.start()
+        run.prepared.refresher.on_change = thread.wake
         run.prepared.refresher.start()
         if self._nudged.is_set():  # during the start
             run.prepared.refresher.refresh_now()

@@ -40,6 +40,8 @@ class Refresher:
         on_read: Callable[[], None] = lambda: None,
     ) -> None:
         self._on_read = on_read
+        self.on_change: Callable[[], None] = lambda: None
+        """Called when a file has changed."""
         self._context = context
         self._projections = projections
         self._mounted = mounted
@@ -93,6 +95,7 @@ class Refresher:
         fresh = projected.directory.with_name(f"{projected.directory.name}.{projected.number % 2}")
         await write(fresh, files)
         projected.mount.source, projected.files = fresh, files
+        self.on_change()
         name = str(projected.volume["name"])
         self._given.files[name] = source.given.files.get(name, {})
         if before != fresh:

@@ -124,6 +124,18 @@ class Registry:
         """How many pods of this node would take an event. Any thread."""
         return self._receivers.get((namespace, topic), 0)
 
+    def wake_all(self) -> None:
+        """Ends the idleness of each container."""
+        for worker in self._by_key.values():
+            for container in worker.containers:
+                if container.thread is not None:
+                    container.thread.wake()
+
+    def pod_serial(self, namespace: str, name: str) -> int:
+        """k32_pod_serial. Any thread."""
+        worker = self._by_key.get((namespace, name))
+        return 0 if worker is None else worker.serial
+
     def count_receivers(self) -> None:
         """Counts again who takes which topic: pods began, ended or changed their topics."""
         counts: dict[tuple[str, str], int] = {}

@@ -134,6 +134,7 @@ class Starter:
             board=node.hardware,
             claim=context.claim,
             guards=lambda: annotation(context.pod, NAMES.ann_guards) or "",
+            pod_serial=partial(node.pod_serial, context.key[0]),
             outputs=set() if holds_outputs else context.outputs.setdefault(str(container.get("name")), set()),
         )
         if (states := node.saved_states) is not None:

@@ -428,6 +428,14 @@ class PodWorker:
             raise NotDelivered("loop", HTTPStatus.LOOP_DETECTED)
         return self._serving().submit(call, on_over)
 
+    @property
+    def serial(self) -> int:
+        """What k32_pod_serial returns for this pod. Any thread."""
+        try:
+            return self._serving().serial
+        except NotDelivered:
+            return 0
+
     def _serving(self) -> PodThread:
         """The first container that takes requests; one that has not run yet may do so."""
         if self._stopping is not None:

@@ -57,3 +57,5 @@ class NodeServices:
     lacks_broker: Callable[[], bool] = lambda: False
     has_free_slot: Callable[[], bool] = lambda: True
     sockets: SocketPool | None = None
+    pod_serial: Callable[[str, str], int] = lambda _namespace, _name: 0
+    """k32_pod_serial, on any thread."""

@@ -27,6 +27,8 @@ class NodeClock(ClockSelector):
         self.threads = Threads(self, rules, self._fail, self._limit_ms)
         self.before_reports: list[Callable[[], object]] = []
         """For models that catch up with the clock only when they are asked."""
+        self.after_shifts: list[Callable[[], object]] = []
+        """Called when the test has shifted the wall clock of the pods."""
         self.has_traffic = False
         self.has_callbacks = False
         self._rules = rules
@@ -87,8 +89,12 @@ class NodeClock(ClockSelector):
             elif self.has_traffic and (ready := self.sockets.select(DELIVERY_S)):
                 return ready
             else:
+                offset_ms = self._turn.pod_offset_ms
                 self._report(due_ms)
                 self._take_turn()
+                if self._turn.pod_offset_ms != offset_ms:
+                    for follow in self.after_shifts:
+                        follow()
 
     def _limit_ms(self) -> int:
         """How far the clock may move before the loop or another process must run."""

@@ -37,7 +37,7 @@ _CAUSES = {
 
 
 class CallFunctions:
-    """k32_http_call and k32_http_status. `chain` returns the pods that the request came through which is served now."""
+    """The functions of the group `call`. `chain` returns the pods that the request came through which is served now."""
 
     def __init__(
         self,
@@ -57,7 +57,18 @@ class CallFunctions:
 
     def functions(self) -> dict[str, Callable[..., int | None]]:
         """By ABI name."""
-        return {"k32_http_call": self._call, "k32_http_status": lambda: self._status}
+        return {
+            "k32_http_call": self._call,
+            "k32_http_status": lambda: self._status,
+            "k32_pod_serial": self._pod_serial,
+        }
+
+    def _pod_serial(self, name: int, length: int) -> int:
+        if self._firewall.denies("call", "k32_pod_serial"):
+            return DENIED
+        if length > _MOST["url_bytes"] or not self._memory.holds(name, length):
+            return _FAULT
+        return self._services.pod_serial(self._memory.read(name, length).decode(errors="replace"))
 
     def _call(
         self,

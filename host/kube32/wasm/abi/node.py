@@ -14,7 +14,7 @@ _FAULT = ABI.errors["K32_ERR_FAULT"]
 _UNSET = -1
 _KEY_BYTES = ABI.limits["key_bytes"]
 _U32_BYTES = 4
-_GUARDS = NAMES.variable_guards.encode()
+_GUARDS, _IDLE = NAMES.variable_guards.encode(), NAMES.variable_idle.encode()
 
 
 def _counted(clock: Callable[[], int]) -> Callable[[], int]:
@@ -64,6 +64,7 @@ class NodeFunctions:
             "k32_mem_stats": self._memory_figures,
             "esp32_get_time_us": _counted(self._services.clock.now_us),
             "esp32_delay_ms": self._delay,
+            "k32_idle_until": self._idle_until,
             "k32_exit": _exit,
             "k32_state_save": self._save_state,
             "k32_state_load": self._load_state,
@@ -81,12 +82,20 @@ class NodeFunctions:
         if not (self._memory.holds(key, length) and self._memory.holds(out, capacity)):
             return _FAULT
         name = self._memory.read(key, length)
-        guards = self._services.guards() if name == _GUARDS else ""
-        value = guards.encode() or self._env.get(name)
+        value = self._own_variable(name) or self._env.get(name)
         if value is None:
             return _UNSET
         self._memory.write(out, (value + b"\0")[:capacity])
         return len(value)
+
+    def _own_variable(self, name: bytes) -> bytes:
+        """The value of a variable that the node provides, or nothing."""
+        if name == _GUARDS:
+            return self._services.guards().encode()
+        return b"1" if name == _IDLE and self._services.idleness.is_enabled else b""
+
+    def _idle_until(self, low_bits: int) -> None:
+        self._services.idleness.note(low_bits, self._services.clock.now_ms())
 
     def _save_state(self, data: int, length: int) -> int:
         if not self._memory.holds(data, length):

@@ -15,31 +15,47 @@ def event(number: int) -> HeldEvent:
 
 
 @pytest.mark.tier("medium")
-@given(st.integers(10, 5000), st.floats(0, 1000))
-def test_missed_ticks_become_one_and_keep_the_beat(interval_ms: int, late_s: float) -> None:
+@given(st.integers(10, 5000), st.integers(0, 1_000_000))
+def test_missed_ticks_become_one_and_keep_the_beat(interval_ms: int, late_ms: int) -> None:
     ticks = Ticks(interval_ms)
-    ticks.start(0.0)
-    due = interval_ms / 1000
-    assert not ticks.due(due * 0.99) and ticks.due(due)
-    now = due + late_s
-    ticks.ticked(now)
-    wait = ticks.wait_s(now)
-    assert wait is not None and 0 <= wait <= due * 1.001
+    ticks.start(0)
+    assert not ticks.is_due(interval_ms - 1) and ticks.is_due(interval_ms)
+    now = interval_ms + late_ms
+    ticks.begin_tick(now)
+    assert now < ticks.due_ms <= now + interval_ms and ticks.due_ms % interval_ms == 0
 
 
 def test_without_an_interval_nothing_is_due() -> None:
     ticks = Ticks(None)
-    ticks.start(0.0)
-    assert not ticks.due(1e9) and ticks.wait_s(1e9) is None
+    ticks.start(0)
+    assert not ticks.is_due(10**9) and ticks.due_ms is None
 
 
 def test_a_pod_that_asks_for_its_next_tick_gets_it_at_that_time() -> None:
     ticks = Ticks(1000)
-    ticks.start(0.0)
-    ticks.ticked(1.0, again_ms=10)
-    assert ticks.wait_s(1.0) == pytest.approx(0.01)
-    ticks.ticked(1.01)
-    assert ticks.wait_s(1.01) == pytest.approx(1.0)
+    ticks.start(0)
+    ticks.begin_tick(1000)
+    ticks.again(1000, 10)
+    assert ticks.due_ms == 1010
+    ticks.begin_tick(1010)
+    assert ticks.due_ms == 2010
+
+
+def test_an_idle_pod_skips_whole_ticks_until_it_is_woken() -> None:
+    ticks = Ticks(100)
+    ticks.start(7)
+    ticks.begin_tick(107)
+    ticks.idle_until_ms = 5000
+    assert ticks.due_ms == 5007
+    ticks.begin_call(1007)
+    assert ticks.due_ms == 1107
+    ticks.wake(1010)
+    ticks.idle_until_ms = 5000  # a handler cannot put off the tick that a change is waiting for
+    assert ticks.due_ms == 1107
+    ticks.begin_tick(1107)
+    ticks.again(1107, 10)
+    ticks.idle_until_ms = 1150
+    assert ticks.due_ms == 1157
 
 
 @pytest.mark.tier("medium")
@@ -66,13 +82,14 @@ def test_no_event_is_lost_or_told_twice(waiting: int, before_seal: int, after_se
 
 def test_a_tick_that_is_always_due_takes_turns_with_events() -> None:
     backlog, calls = Backlog([], 10, LIMITS), []
-    backlog.ticks.start(0.0, at_once=True)
+    backlog.ticks.start(0, at_once=True)
     for number in range(2):
         backlog.events.add(event(number), held=False)
     for now in range(6):
         calls.append(backlog.pick(now))
         if calls[-1] == "tick":
-            backlog.ticked(now, again_ms=1)
+            backlog.pop_tick(now)
+            backlog.ticks.again(now, 1)
         else:
             backlog.pop_event()
     assert calls == ["tick", "event", "tick", "event", "tick", "tick"]

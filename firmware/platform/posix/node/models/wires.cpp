@@ -4,6 +4,7 @@
 #include "i2c_parts.hpp"
 #include "keys.hpp"
 
+#include "kube32/base/interrupts.hpp"
 #include "kube32/base/words.hpp"
 #include "kube32/generated/messages_hardware.hpp"
 #include "kube32/platform/files.hpp"
@@ -141,6 +142,7 @@ void Wires::note_fall(uint32_t pin) {
             train.edges = 0;
             train.start_us = now_us + signal_delay_us;
             note_edge(other, now_us);
+            interrupts::raise(interrupts::input);
         }
     }
 }
@@ -154,6 +156,7 @@ void Wires::drive(uint32_t pin, std::optional<bool> outside, const std::optional
         pins[pin].train.start_us = now_us;
     }
     note_edge(pin, now_us);
+    interrupts::raise(interrupts::input);
     check_contention(pin);
 }
 
@@ -310,6 +313,15 @@ PulseCount Wires::poll_counter(uint32_t, uint32_t pin) {
     const uint64_t now_us = advance();
     std::optional<PulseCounter> &counter = pins[pin].counter;
     return counter ? counter->poll(sense(pin), now_us) : PulseCount{abi::K32_ERR_IO, {}};
+}
+
+bool Wires::has_pending_edges(Bits among) {
+    for (Bits rest = driven_ & among; rest != 0; rest &= rest - 1) {
+        if (pins[size_t(__builtin_ctzll(rest))].train.next_us() != UINT64_MAX) {
+            return true;
+        }
+    }
+    return false;
 }
 
 int32_t Wires::open_adc(uint32_t channel) {

@@ -76,6 +76,7 @@ class Wires final : public Pins, public Thermometer, public EdgeInputs {
     int32_t open_counter(uint32_t unit, uint32_t pin, bool active, uint32_t min_us) override;
     void close_counter(uint32_t pin) override;
     PulseCount poll_counter(uint32_t unit, uint32_t pin) override;
+    bool has_pending_edges(Bits among) override;
     int32_t open_adc(uint32_t channel) override;
     int32_t read_adc(uint32_t channel) override;
     int32_t read_millivolts(uint32_t channel) override;
