@@ -27,7 +27,11 @@ def module(source: Path) -> Path:
         return target
     target.parent.mkdir(parents=True, exist_ok=True)
     if source.suffix == ".c":
-        compilers.build_with_libc([source], target, [])
+        linker = compilers.wasi_linker(compilers.wasi_compiler(), has_main=False, cxx=False)
+        stack = f"-Wl,-z,stack-size={compilers.WASI_STACK_BYTES}"
+        compilers.run(
+            [*linker, *compilers.WASI_OPTIONS, stack, "-o", target, source], f"{source} does not compile"
+        )
     elif source.suffix == ".zig":
         compilers.build_zig(source, target)
     else:

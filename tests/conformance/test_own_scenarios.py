@@ -10,6 +10,7 @@ from kube32.conformance import helpers, own
 from kube32.conformance.errors import CannotRun
 from kube32.python import runtime
 from tests.conftest import ROOT, SimCluster
+from tests.support import frames
 from tests.support.manual import MANUAL
 
 EXAMPLE = MANUAL / "examples/conformance"
@@ -112,10 +113,33 @@ def test_failures_name_their_line_and_the_other_scenarios_still_run(tested, tmp_
         "mine/skips ... skipped: no sensor",
         "mine/echoes ... ok",
         "Skipped 1: needs --disruptive\n    mine/drains",
-        "1 matching, 5 different, 2 skipped",
+        "1 matching, 2 different, 3 failed on both, 2 skipped",
     ):
         assert expected in output
     assert "Traceback" not in output
+
+
+def test_a_crash_is_shown_with_its_lines_and_is_no_difference(tested, tmp_path):
+    project = frames.project(tmp_path / "frames")
+    tested.cli("build", str(project))
+    source = f"""\
+        @scenario()
+        async def fails(s):
+            await run_pod(s, "frames", {str(project / "build/frames.wasm")!r})
+            s.expect("status", (await request(s, "frames", "/")).code, 200)
+        @scenario()
+        async def passes(s):
+            await deploy(s, {str(project)!r})
+            await s.wait("Pod", "frames", "to run", lambda pod: pod["status"]["phase"] == "Running")
+            s.observe("status", (await request(s, "frames", "/")).code)
+    """
+    write(tmp_path, mine=IMPORTS + textwrap.dedent(source))
+    output = tested.cli("conformance", f"--scenarios={tmp_path}", f"--junit={tmp_path}/r.xml", code=1)
+    assert "mine/fails ... FAILED ON BOTH" in output and "mine/passes ... ok" in output
+    for part in ("both clusters: pod frames crashed:", f"k32_handle, at {frames.DIVISION}", frames.CALLER):
+        assert output.count(part) == 2, output
+        assert part in (tmp_path / "r.xml").read_text()
+    assert "1 matching, 0 different, 1 failed on both, 0 skipped" in output
 
 
 def test_the_command_lists_scenarios_and_exits_with_2_for_a_broken_file(tested, tmp_path):

@@ -35,7 +35,7 @@ CLUSTER = {
 }
 _LANGUAGES = "page python rules sdk wasm"
 TOOLS = {
-    "sdk": "",
+    "sdk": "wasm",
     "rules": "",
     "python": "sdk wasm",
     "page": "client",

@@ -8,11 +8,11 @@ from kube32.boards import limits
 from kube32.check import project
 from kube32.cli import report
 from kube32.console.errors import UserError
-from kube32.console.findings import Finding, Place, Severity
+from kube32.console.findings import Finding, Severity
 from kube32.formats.user_files import read_once
 from kube32.model.objects import Obj
 from kube32.project import device_file, program
-from kube32.project.files import DEVICES, files_of
+from kube32.project.files import DEVICES
 from kube32.project.source import Project
 from kube32.project.wanted import Wanted
 from kube32.testing import neighbors
@@ -31,7 +31,7 @@ def run(folder: Path, board: str, devices: Sequence[Path], *, strict: bool, as_j
     result = project.everything(folder, board, others)
     findings = result.findings
     if failure:
-        consequences = _without_build(Project(folder))
+        consequences = [Finding.of(failure), *_without_build(Project(folder))]
         findings = [Finding.of(failure), *(each for each in findings if each not in consequences)]
     rows = report.in_order(findings, folder)
     table = result.table if board else ()
@@ -49,27 +49,21 @@ def _devices_in(source: Path) -> list[Obj]:
 
 
 def _build(files: Project) -> UserError | None:
-    """Compiles a module that is missing or outdated. Returns the error; the compiler prints its own."""
-    if not files_of(files.folder).language:
-        return None
+    """Returns the error; the compiler prints its own."""
     try:
-        if files._deployed_module != files.module:  # another tool builds it
-            return None
-        if not files.module.exists() or files.newer_source():
+        if files.is_compiled:
             from kube32.project.build import build  # slow to import
 
             build(files)
     except UserError as error:
         return error
-    except OSError as error:
-        return Place(error.filename and Path(error.filename)).error(str(error.strerror))
     return None
 
 
 def _without_build(files: Project) -> list[Finding]:
-    """The findings that ask for a build."""
-    with suppress(UserError, OSError):
-        return program.outdated(files) if files.module.exists() else [Finding.of(program.not_built(files))]
+    """The finding that asks for a build."""
+    with suppress(UserError):
+        return [Finding.of(program.not_built(files))]
     return []
 
 

@@ -82,9 +82,9 @@ def deploy(
     """Deploy a project or a module.
 
     A project is a folder with any of devices.yaml, rules.yaml, secrets.yaml and one program: main.py, or compiled
-    code. A pod.yaml may describe the program's objects. --node moves a project with its values and saved state.
-    FILE.wasm updates the Deployment of the same name if there is
-    one, and otherwise becomes a bare pod.
+    code, which is built first. A pod.yaml may describe the program's objects. --node moves a project with its values
+    and saved state. FILE.wasm is never rebuilt. It updates the Deployment of the same name if there is one, and
+    otherwise becomes a bare pod.
 
     --env, --port, --hardware, --topics, --tick and --memory persist across deployments. An empty value clears
     one, and --env KEY- removes a variable.
@@ -98,6 +98,7 @@ def deploy(
     from kube32.project import folder as project_folder
     from kube32.project.manifests import PodFlags
     from kube32.project.wanted import Wanted
+    from kube32.sdk import debug_info
 
     def flags() -> PodFlags:
         where = plain_name("Node", node)
@@ -110,6 +111,8 @@ def deploy(
             if is_given and Project(source).has_only_devices:
                 raise UserError(f"--{option} does not apply to a project with only Devices and rules")
         wanted = project_folder.collect(source, plain_name("Pod", name), flags(), is_dry_run=dry_run)
+        if wanted.program and source.is_file():
+            debug_info.remember(wanted.program.data, wanted.program.data)
         wanted.findings.extend(destinations.unresolved(wanted))
         return wanted
 
@@ -127,7 +130,7 @@ def deploy(
             planned = await workflow.plan(cluster, wanted, options)
             await deploying.show(workflow.home(cluster, wanted), planned, as_json=as_json)
             return 0
-        done = await workflow.run(cluster, wanted, options, quiet=as_json)
+        done = await workflow.run(cluster, wanted, options, quiet=as_json, translate=debug_info.translate)
         if as_json and wanted.program:
             print_json(done[0])
         elif as_json:
@@ -164,6 +167,10 @@ def deploy(
         raise click.UsageError("--prune and --force apply only to a project's folder")
     if dry_run and (plan or strict or ((prune or force) and not Project(source).is_python)):
         raise click.UsageError("--dry-run does not contact the cluster; use --plan instead")
+    if source.is_dir() and Project(source).is_compiled:
+        from kube32.project.build import build
+
+        build(Project(source))
     if dry_run:
         raise SystemExit(show_or_list_errors())
     run_in_cluster(context.obj, deploy_or_list_errors)

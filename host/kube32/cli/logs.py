@@ -14,7 +14,8 @@ from kube32.client.cluster import Cluster, run_in_cluster
 def logs(context: click.Context, project: str, follow: bool) -> None:
     """Print the logs of a project's program, drivers and rules.
 
-    The lines have the project's time zone, or else this computer's. DIR defaults to the current directory.
+    The lines have the project's time zone, or else this computer's. A crash has its source lines if the module
+    was built on this computer. DIR defaults to the current directory.
     """
     from kube32.deploy import logs as deploy_logs
 

@@ -39,6 +39,11 @@ from kube32.formats.user_files import read_once
     help="Print an estimate of the time that each request and tick takes on the chip, and of the "
     "functions that take it.",
 )
+@click.option(
+    "--sanitize",
+    is_flag=True,
+    help="Compile the program with run-time checks for undefined behavior and array bounds.",
+)
 @click.option("--junit", type=PATH, metavar="FILE", help="Write a JUnit XML report.")
 @click.option(
     "--timeout",
@@ -56,6 +61,7 @@ def run_test(
     control_plane: str = "",
     no_simulator: bool = False,
     profile: bool = False,
+    sanitize: bool = False,
 ) -> None:
     """Build a project and run its test.yaml in a temporary cluster.
 
@@ -95,6 +101,7 @@ def run_test(
             junit,
             no_simulator=no_simulator,
             costs=costs,
+            sanitize=sanitize,
         )
         return asyncio.run(until_signal(work))
 

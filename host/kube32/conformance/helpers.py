@@ -16,6 +16,7 @@ from kube32.conformance.kubectl import cli, kubectl
 from kube32.conformance.scenario import Scenario, Steps
 from kube32.conformance.session import OCTETS, Response, Session
 from kube32.model.objects import Obj, is_finished, is_true, name_of, status_of
+from kube32.sdk import debug_info
 
 __all__ = [
     "Response",
@@ -51,6 +52,7 @@ async def upload(s: Session, module: str | PathLike[str]) -> str:
         data = Path(module).read_bytes()
     except OSError as error:
         raise CannotRun(f"{module}: {error.strerror}") from None
+    debug_info.remember(data, data)
     return await pods.uploaded(s, hashlib.sha256(data).hexdigest()[:16], data)
 
 

@@ -19,11 +19,20 @@ def _printable(text: str) -> str:
 
 
 def verdict(result: Result) -> str:
-    """The end of a scenario's progress line, and its differences."""
+    """The end of a scenario's progress line, its differences, and the crashes of its pods."""
     if result.problems:
         word = "RESTARTED" if result.restarts else "FAILED ON BOTH" if result.failed_alike else "DIFFERENT"
-        return f"{word}\n" + textwrap.indent(_printable("\n".join(result.problems)), "    ")
-    return f"skipped: {result.skipped}" if result.skipped else f"ok ({result.seconds:.1f} s)"
+    else:
+        word = f"skipped: {result.skipped}" if result.skipped else f"ok ({result.seconds:.1f} s)"
+    details = [textwrap.indent(_printable(text), "    ") for text in (*result.problems, *_crashes(result))]
+    return "\n".join([word, *details])
+
+
+def _crashes(result: Result) -> list[str]:
+    return [
+        f"{'both clusters' if labels[1:] else f'{labels[0]} cluster'}: {crash}"
+        for crash, labels in result.crashes.items()
+    ]
 
 
 def summary(results: Sequence[Result]) -> str:
@@ -31,10 +40,12 @@ def summary(results: Sequence[Result]) -> str:
     absent = [problem for result in results if not result._is_scenario for problem in result.problems]
     results = [result for result in results if result._is_scenario]
     accepted = sorted({reason for result in results for reason in result.accepted})
-    different, skipped = _counts(results)
+    failed, skipped = _counts(results)
+    alike = sum(bool(result.problems and result.failed_alike) for result in results)
     totals = (
         f"{len(results)} scenario{'s' * (len(results) != 1)}, {sum(r.compared for r in results)} comparisons: "
-        f"{len(results) - different - skipped} matching, {different} different, {skipped} skipped"
+        f"{len(results) - failed - skipped} matching, {failed - alike} different, "
+        f"{f'{alike} failed on both, ' if alike else ''}{skipped} skipped"
     )
     lines = [f"Accepted difference: {reason}" for reason in accepted]
     lines += _skipped_by_reason(results)
@@ -114,7 +125,7 @@ def junit(results: Sequence[Result], error: str = "", name: str = "kube32-confor
             listed = {"routes": result.routes, "pods-ran": result.pod_nodes}
             _add_properties(case, {key: " ".join(sorted(values)) for key, values in listed.items() if values})
             if result.problems:
-                text = _printable("\n".join(result.problems))
+                text = _printable("\n".join([*result.problems, *_crashes(result)]))
                 ElementTree.SubElement(case, "failure", message=text.partition("\n")[0]).text = text
             elif result.skipped:
                 ElementTree.SubElement(case, "skipped", message=_printable(result.skipped))

@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Any
 
 from kube32.client.api import ApiError
-from kube32.conformance import own
+from kube32.conformance import crashes, own
 from kube32.conformance._evidence.survival import Witness
 from kube32.conformance.compare import accepted_reason, differences
 from kube32.conformance.errors import CannotRun, Skipped, Unmet
@@ -57,6 +57,8 @@ class Result:
     """Whether its only problems are expectations that both clusters have missed in the same way."""
     restarts: list[str] = field(default_factory=list)
     """Those of its problems that describe an unplanned restart."""
+    crashes: dict[str, list[str]] = field(default_factory=dict)
+    """Each crash of a pod in a user's scenario, with the labels of the clusters that had it."""
     console: str = ""
     """What the tested board printed during a scenario that failed."""
     _nodes: "_Nodes | None" = None
@@ -147,6 +149,9 @@ class _Guard:
 async def _run_and_observe(scenario: Scenario, session: Session, result: Result) -> None:
     """The last request shows the pods that the scenario has not read itself, such as those of kubectl."""
     await run_steps(scenario, session, result)
+    if scenario.folder:
+        for crash in await crashes.of(session):
+            result.crashes.setdefault(crash, []).append(session.side.label)
     if session.side.label == "tested" and not session._pod_nodes.issuperset(session.nodes):
         failures = list(session.failures)
         with suppress(Unmet):

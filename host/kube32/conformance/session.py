@@ -19,7 +19,7 @@ from kube32.conformance._record import record
 from kube32.conformance.errors import Unmet
 from kube32.conformance.normalize import Normalizer, without
 from kube32.conformance.side import Side
-from kube32.contract import NAMES, resource_of
+from kube32.contract import ABI, NAMES, resource_of
 from kube32.model.objects import Obj
 
 T = TypeVar("T")
@@ -29,6 +29,7 @@ MERGE = {"Content-Type": "application/merge-patch+json"}
 STRATEGIC = {"Content-Type": "application/strategic-merge-patch+json"}
 OCTETS = {"Content-Type": "application/octet-stream"}
 TABLE = {"Accept": "application/json;as=Table;v=v1;g=meta.k8s.io"}
+_NO_RESPONSE = ABI.answers["no_response"][1]
 # They tell a client whether to repeat, redirect or cache a request, and how to treat the response.
 _COMPARED_HEADERS = (
     *("Allow", "Cache-Control", "Content-Security-Policy", "Location", "Set-Cookie", "WWW-Authenticate"),
@@ -85,6 +86,7 @@ class Session:
         self.cleanup = AsyncExitStack()
         self.started_s = time.time()
         self.compares_headers = False
+        self._has_lost_request = False  # whether a pod has left one without a response, as a crash does
         self._pod_nodes: set[str] = set()  # where the responses have shown this scenario's pods to run
 
     def observe(self, step: str, value: Any, *, optional: bool = False) -> None:
@@ -131,6 +133,7 @@ class Session:
                 )
         except OSError as error:
             raise Unmet(f"{method} {path:.200}: {str(error) or 'no response'}") from None
+        self._has_lost_request |= response.data == _NO_RESPONSE
         is_own = self.namespace and self.namespace in path and "/proxy" not in path
         if is_own and response.headers.get("Content-Type", "").startswith("application/json"):
             wrong = set(timestamps.implausible(response.data, self.started_s))

@@ -11,6 +11,22 @@ fields:
   timezone: {type: string, description: "The time zone of the rules, Python, displays and logs, such as Europe/Berlin."}
   storage: {type: boolean, description: Whether the Python program keeps files on its node. It then cannot migrate.}
   files: {type: array, items: {type: string}, description: The data files and folders that Python code can read.}
+  build:
+    description: How the program is compiled. All but command and module are for C and C++.
+    type: object
+    additionalProperties: false
+    properties:
+      sources:
+        description: The files to compile, as patterns such as src/**/*.c. The default is every C and C++ file in the folder and below src.
+        anyOf: &texts [{type: string}, {type: array, items: {type: string}}]
+      exclude: {anyOf: *texts, description: The files and folders among the sources that are not compiled.}
+      include: {anyOf: *texts, description: Further folders with headers.}
+      defines: {type: object, additionalProperties: {type: [string, number, boolean, "null"]}, description: The macros by name.}
+      flags: {anyOf: *texts, description: "Further options of clang, such as -O2."}
+      linkFlags: {anyOf: *texts, description: Further options and libraries of wasm-ld.}
+      stack: {type: [string, integer], description: "The size of the stack, such as 4Ki. The default is 8Ki, or 16Ki with the C library."}
+      command: {type: string, description: "A shell command that builds the module instead, such as make."}
+      module: {type: string, description: "The .wasm file that the command writes. Without a command, it is deployed as it is."}
   connect:
     description: What the program's sockets may reach beside the constants in its code, each as HOST:PORT or HOST:PORT/udp. A * stands for any host or port.
     anyOf:

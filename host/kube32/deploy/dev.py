@@ -17,9 +17,12 @@ from kube32.model.objects import Obj
 from kube32.operations.pod_logs import PodLogs
 from kube32.operations.source_lines import SourceLines
 from kube32.project import folder as project_folder
-from kube32.project.build import build_stripped
+from kube32.project.build import update
 from kube32.project.manifests import PodFlags
 from kube32.project.source import Project
+
+# What a project's own build command may write anywhere in its folder.
+_OUTPUTS = (".o", ".obj", ".d", ".a", ".wasm", ".map")
 
 
 async def dev(
@@ -85,16 +88,18 @@ class _Loop:
         async with self._logs:
             sources = await asyncio.to_thread(Sources, self._folder)
             while True:
-                built = await self._build()
+                built = await self._build(sources)
                 changed = await asyncio.to_thread(sources.changed)
+                if self._project.has_build_command:
+                    changed = [name for name in changed if not name.endswith(_OUTPUTS)]
                 if not changed:
                     changed = await (self._run_until_saved(sources) if built else sources.next_save())
                 _say(f"{', '.join(changed)} changed")
 
-    async def _build(self) -> bool:
+    async def _build(self, sources: Sources) -> bool:
         """Whether there is a new module. The compiler says itself what it does not like."""
         try:
-            self._lines.add(*await asyncio.to_thread(build_stripped, self._project))
+            built = await asyncio.to_thread(update, self._project)
         except UserError as error:
             goes_on = (
                 f"; {self._running['metadata']['name']} is still running the previous build"
@@ -103,6 +108,8 @@ class _Loop:
             )
             self._complain(f"{error}{goes_on}")
             return False
+        self._lines.add(built.module, built.debug)
+        await asyncio.to_thread(sources.follow, built.inputs)
         return True
 
     async def _run_until_saved(self, sources: Sources) -> list[str]:

@@ -14,6 +14,7 @@ from kube32.model.projects import project_of
 from kube32.model.rule_sets import rules_of
 from kube32.operations.pod_logs import PodLogs
 from kube32.operations.rules.log import local_line, project_zone
+from kube32.sdk import debug_info
 from kube32.system import shell
 
 
@@ -42,7 +43,7 @@ def _source(pod: Obj) -> tuple[str, str]:
 def _dated(pod: Obj, line: bytes, zone: tzinfo | None) -> tuple[datetime, str]:
     kind, name = _source(pod)
     title = f"rules/{rules_of(pod)}" if kind == "ConfigMap" else f"{kind.lower()}/{name}"
-    return local_line(line.decode(errors="replace"), zone, f"{title}: ")
+    return local_line(debug_info.translate(line.decode(errors="replace"), pod), zone, f"{title}: ")
 
 
 class _ProjectLogs(PodLogs):

@@ -8,7 +8,7 @@ import asyncio
 import hashlib
 import os
 import stat
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from pathlib import Path
 
 from kube32.console.errors import UserError
@@ -21,20 +21,36 @@ _NOTES = ("Cargo.lock", "package-lock.json")
 _READ_BYTES = 1 << 24
 _POLL_S = 0.05
 
+type _Seen = tuple[tuple[int, ...], bytes]
+"""A file's identity, size and time, and the digest of its content."""
+_ABSENT: _Seen = (), b""
+
 
 class Sources:
     """The files of a folder, without hidden ones, those of editors and what is built."""
 
     def __init__(self, folder: Path) -> None:
         self._folder = folder
-        self._known: dict[str, tuple[tuple[int, ...], bytes]] = {}
+        self._inputs: set[Path] = set()
+        self._known: dict[str, _Seen] = {}
         self.changed()
+
+    def follow(self, inputs: Iterable[Path]) -> None:
+        """Also watches these files of a build, wherever they are. One that is new to it does not count as changed."""
+        self._inputs |= {self._folder / path for path in inputs}
+        for name, found in self._scan(self._inputs).items():
+            self._known.setdefault(name, found)
 
     def changed(self) -> list[str]:
         """The files that are new, different or gone since the last call. Raises UserError if the folder is gone."""
-        found: dict[str, tuple[tuple[int, ...], bytes]] = {}
-        for path in self._files():
-            name = str(path.relative_to(self._folder))
+        before, self._known = self._known, self._scan([*self._files(), *self._inputs])
+        names = before.keys() | self._known.keys()
+        return sorted(n for n in names if before.get(n, _ABSENT)[1] != self._known.get(n, _ABSENT)[1])
+
+    def _scan(self, paths: Iterable[Path]) -> dict[str, _Seen]:
+        found: dict[str, _Seen] = {}
+        for path in paths:
+            name = str(path.relative_to(self._folder) if path.is_relative_to(self._folder) else path)
             try:
                 facts = path.stat()
                 if not stat.S_ISREG(facts.st_mode):
@@ -44,9 +60,7 @@ class Sources:
                 found[name] = known if known and known[0] == seen else (seen, _digest(path, seen))
             except OSError:
                 continue  # it is being replaced: the next look finds it
-        before, self._known = self._known, found
-        names = before.keys() | found.keys()
-        return sorted(n for n in names if before.get(n, ((), b""))[1] != found.get(n, ((), b""))[1])
+        return found
 
     async def next_save(self) -> list[str]:
         """Waits for a save, and for the other files that are saved with it. Returns their names."""

@@ -5,7 +5,7 @@ Nothing here fails on a faulty file. See docs/internals/data-flow.md.
 
 import os
 import re
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from functools import cached_property
 from pathlib import Path
@@ -22,11 +22,14 @@ from kube32.formats.user_files import UserFile
 from kube32.formats.yaml_io import fields
 from kube32.formats.yaml_io.nodes import error_at, line_of
 from kube32.model.names import is_dns_subdomain
-from kube32.sdk.languages import LANGUAGES
+from kube32.sdk.languages import C_SOURCES, LANGUAGES
 
 MANIFEST = "pod.yaml"
 DEVICES, RULES, SECRETS = "devices.yaml", "rules.yaml", "secrets.yaml"
 PYTHON_MAIN, PYTHON_BOOT = "main.py", "boot.py"
+BUILD = "build"
+OWN_BUILD = "own"
+"""In place of a language, for a module that the field `build` names."""
 _PYTHON_DRIVER = re.compile(r"""\bdriver["']?:\s*+["']?([^\n"',{}:]*\.py)\b""")
 
 
@@ -54,17 +57,29 @@ class ProjectFiles:
     def __init__(self, folder: Path) -> None:
         self.folder = folder
         self._files: dict[str, UserFile] = {}
+        self.sanitized_module: Path | None = None
+        """If this command has built one, it is deployed in place of the usual module."""
 
     def __getitem__(self, name: str) -> UserFile:
         return self._files.setdefault(name, user_files.file_at(self.folder / name))
 
     @cached_property
     def language(self) -> str:
-        """The key of LANGUAGES, or "" without compiled code."""
+        """The key of LANGUAGES, OWN_BUILD, or "" without compiled code."""
+        build = fields.members(self.settings[BUILD].node) if BUILD in self.settings else {}
+        if "module" in build or "command" in build:
+            return OWN_BUILD
+        if "sources" in build:
+            return "c"
         for name, kind in LANGUAGES.items():
-            if any(any(self.folder.glob(mark)) for mark in kind.marks):
+            if self._has_any(kind.marks):
                 return name
-        return ""
+        # Beside Python, C++ and the folder src may well belong to another tool.
+        is_python = "program" in self.settings or self.uses(PYTHON_MAIN) or self.uses(PYTHON_BOOT)
+        return "c" if not is_python and self._has_any(C_SOURCES) else ""
+
+    def _has_any(self, patterns: Iterable[str]) -> bool:
+        return any(any(self.folder.glob(pattern)) for pattern in patterns)
 
     def uses(self, name: str) -> bool:
         """Whether the folder has this file."""

@@ -8,6 +8,7 @@ from kube32.console.findings import Findings, Place
 from kube32.formats.user_files import read_once
 from kube32.model.objects import name_of
 from kube32.project import (
+    build_settings,
     device_file,
     device_project,
     drivers,
@@ -25,7 +26,6 @@ from kube32.project.files import DEVICES, MANIFEST, RULES, ProjectFiles, files_o
 from kube32.project.manifests import PodFlags
 from kube32.project.page import content, settings
 from kube32.project.page import layout as layout_module
-from kube32.project.source import Project
 from kube32.project.wanted import Wanted
 from kube32.rules import read_file
 
@@ -57,6 +57,7 @@ def collect(
     files, findings = files_of(source), Findings()
     for error in files.unusable():
         findings.report(error)
+    build_settings.read(files, findings)
     used = {MANIFEST, project_secrets.FILE}
     devices = device_project.DeviceProject([], None)
     if files.has_devices:
@@ -111,7 +112,6 @@ def _add_program(wanted: Wanted, files: ProjectFiles, name: str, flags: PodFlags
         program = project_program.read_compiled(files.folder, name, flags, findings)
         if program.from_file and files.uses(MANIFEST):
             findings.warn(f"{files.folder / MANIFEST} defines no objects, so only the module is deployed")
-        findings.extend(project_program.outdated(Project(files.folder)))
     wanted.program = program
     if program.main["kind"] == "Device" and program.script:
         findings.extend(unused_settings.in_python(program.main, program.script.program.file))

@@ -5,7 +5,8 @@ from pathlib import Path
 
 from kube32.console.findings import Finding, Place
 from kube32.formats.user_files import file_at
-from kube32.project.files import ProjectFiles
+from kube32.project.files import BUILD, DEVICES, OWN_BUILD, ProjectFiles
+from kube32.project.source import Project
 from kube32.sdk.languages import LANGUAGES
 
 _DEPLOYABLE = re.compile(r"^(?:kind|rules|devices):", re.MULTILINE)
@@ -31,10 +32,19 @@ def warning_about(files: list[Path], cause: str, most: int | None = None) -> Fin
     return Place().warning(f"{shown} {'are' if files[1:] else 'is'} left out: {cause}")
 
 
+def prebuilt_advice(module: Path) -> str:
+    """For a module that lies beside a project's source."""
+    return f"to deploy {module.name} instead, add build: {{module: {module.name}}} to {DEVICES}"
+
+
 def _cause(files: ProjectFiles, file: Path) -> str:
     text = file_at(file).yaml_text if file.suffix in (".yaml", ".yml") else ""
     if _DEPLOYABLE.search(text) and not _APPLIED_SEPARATELY.search(text):
         return "apply other manifests with kubectl, and other rules with kube32-cli rules apply"
+    if files.language == OWN_BUILD:
+        return ""
+    if files.language and file.name == f"{Project(files.folder).name}.wasm" and BUILD not in files.settings:
+        return f"the module is built from the source; {prebuilt_advice(file)}"
     if files.language:
         own = LANGUAGES[files.language]
         others = {mark for kind in LANGUAGES.values() if kind != own for mark in kind.marks}

@@ -5,7 +5,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Protocol
 
 from kube32.console.errors import UserError
-from kube32.console.findings import FIRST_ERROR, Errors, Finding, Place
+from kube32.console.findings import FIRST_ERROR, Errors, Finding
 from kube32.contract import K32S, NAMES
 from kube32.formats.wasm_module import ModuleInfo
 from kube32.model.footprint import memory_limit, reserved_bytes
@@ -84,16 +84,17 @@ def read_compiled(
 ) -> Program:
     """Reads a module, or a folder with one. Raises UserError."""
     objects: list[Obj] = []
-    file, shown = source, str(source)
+    file, shown, default_name = source, str(source), source.stem
     if source.is_dir():
         project = Project(source)
-        objects, file, shown = project.manifests, project._deployed_module, str(source / MANIFEST)
+        objects, file, shown = project.manifests, project.module, str(source / MANIFEST)
+        default_name = project.name
         if objects and name:
             raise UserError(f"{shown} already sets the name: omit --name")
         if not file.exists() and project.language:  # which is refused if there is nothing to build
             raise not_built(project)
     data, info = read_module(file)
-    name = check_name(name or file.stem)
+    name = check_name(name or default_name)
     from_file = not objects
     if from_file:
         objects = [_bare_pod(name, info)]
@@ -112,15 +113,7 @@ def read_compiled(
 def not_built(project: Project) -> UserError:
     """For a project whose module is missing."""
     command = f"kube32-cli build{_argument(project.folder)}"
-    return UserError(f"{project._deployed_module} does not exist. Build it with: {command}")
-
-
-def outdated(project: Project) -> list[Finding]:
-    """A warning if its source is newer than its module."""
-    if not (newer := project.newer_source()):
-        return []
-    advice = "run kube32-cli build to include the change"
-    return [Place().warning(f"{newer} is newer than {project._deployed_module}; {advice}")]
+    return UserError(f"{project.module} does not exist. Build it with: {command}")
 
 
 def socket_settings(program: Program, settings: SocketSettings) -> SocketSettings:

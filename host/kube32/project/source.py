@@ -5,13 +5,17 @@ from pathlib import Path
 from typing import Any
 
 from kube32.console.errors import UserError
-from kube32.project import manifest_file
-from kube32.project.files import MANIFEST, files_of
+from kube32.console.findings import Findings
+from kube32.project import build_settings, manifest_file
+from kube32.project.files import MANIFEST, OWN_BUILD, files_of
 from kube32.sdk.languages import LANGUAGES
 
 PYTHON = "python"
 """Python is not among LANGUAGES, because a project in it has no module of its own."""
 LANGUAGE_NAMES = (*LANGUAGES, PYTHON)
+
+WORK = Path("build", "kube32")
+"""The part of a project's folder for intermediate files. Another build system may use the rest of `build`."""
 
 TEMPLATES = {
     "http": "It serves HTTP requests and counts its visitors.",
@@ -47,6 +51,16 @@ class Project:
         return files_of(self.folder).program is not None
 
     @property
+    def is_compiled(self) -> bool:
+        """Whether its program is a module of its own."""
+        return bool(files_of(self.folder).language)
+
+    @property
+    def has_build_command(self) -> bool:
+        """Whether a valid field `build` gives one."""
+        return bool(build_settings.read(files_of(self.folder), Findings()).command)
+
+    @property
     def python_drivers(self) -> list[str]:
         """The Python files that devices.yaml names as drivers."""
         return list(files_of(self.folder).python_drivers)
@@ -58,7 +72,7 @@ class Project:
 
     @property
     def language(self) -> str:
-        """The key of LANGUAGES. Raises UserError if nothing in the folder can be built."""
+        """The key of LANGUAGES, or OWN_BUILD. Raises UserError if nothing in the folder can be built."""
         if not self.folder.is_dir():
             cause = "is not a directory" if self.folder.exists() else "does not exist"
             raise UserError(
@@ -71,8 +85,8 @@ class Project:
                 f"{self.folder.resolve()} has only Devices and rules, which need no build: run kube32-cli deploy"
             )
         raise UserError(
-            f"{self.folder.resolve()} has nothing to build: no main.py, *.c, Cargo.toml, asconfig.json or main.zig. "
-            "To create a project: kube32-cli new hello --lang c"
+            f"{self.folder.resolve()} has nothing to build: no main.py, C or C++ source, Cargo.toml, asconfig.json "
+            "or main.zig. To create a project: kube32-cli new hello --lang c"
         )
 
     @property
@@ -88,20 +102,13 @@ class Project:
 
     @property
     def module(self) -> Path:
-        """Where `build` puts the module."""
-        return self.folder / "build" / f"{self.name}.wasm"
-
-    @property
-    def _deployed_module(self) -> Path:
-        """Until `build` has run, a module of the same name beside the source is used, as in the examples."""
-        built = self.module
-        prebuilt = self.folder / built.name
-        return prebuilt if not built.exists() and prebuilt.is_file() else built
-
-    def newer_source(self) -> Path | None:
-        """A source that changed after the module was built."""
-        kind = LANGUAGES[self.language]
-        main = self.folder / kind.main
-        sources = [p for p in main.parent.glob(f"*{main.suffix}") if p.is_file()]
-        built = self._deployed_module.stat().st_mtime_ns
-        return next((p for p in sources if p.stat().st_mtime_ns > built), None)
+        """The module that is deployed. Raises UserError if the field `build` is invalid."""
+        files = files_of(self.folder)
+        if files.sanitized_module:
+            return files.sanitized_module
+        if files.language != OWN_BUILD:
+            return self.folder / "build" / f"{self.name}.wasm"
+        settings = build_settings.read(files)
+        if settings.module and not settings.command:
+            return self.folder / settings.module
+        return self.folder / WORK / f"{self.name}.wasm"

@@ -5,7 +5,6 @@ What is missing is an UserError that names the command which brings it.
 
 import importlib.util
 import os
-import re
 import shutil
 import subprocess
 import sys
@@ -24,30 +23,37 @@ RUST_WASI_TARGETS = ("wasm32-wasip1", "wasm32-wasi")
 # No feature beyond those that need not be named in a longer encoding (clang's defaults would).
 _FEATURES = "mvp+sign_ext+bulk_memory+mutable_globals"
 _CLANG = ("--target=wasm32", "-mcpu=mvp", "-msign-ext", "-mbulk-memory", "-mmutable-globals")
-_C = ("-std=c17", "-Os", "-Wall", "-Wextra", "-ffreestanding", "-fno-builtin", "-c")
-_SYSTEM_HEADER = re.compile(r"fatal error: '.*' file not found\n.*#\s*include\s*<")
-_MAIN = re.compile(rb"^\s*int\s+main\s*\(", re.MULTILINE)
+_ZIG_WASI = ("-target", "wasm32-wasi")
+_CXX_LIBRARIES = ("-lc++", "-lc++abi")
+WASI_OPTIONS = ("-Os", "-Wall", "-Wextra")
+FREESTANDING_OPTIONS = ("-std=c17", *WASI_OPTIONS, "-ffreestanding", "-fno-builtin")
 STACK_BYTES = 8192
 WASI_STACK_BYTES = 16384  # printf alone takes 8 KiB for a float
 EXPORT_HEAP_BASE = "--export=__heap_base"
 """Makes the end of stack and data readable, which gives the minimum memory."""
+CONSTRUCTOR_WRAPPER = b".command_export"
+"""If nothing calls the constructors, wasm-ld runs them before every export, in wrappers with this suffix."""
 # The stack lies below the data, so that an overflow traps and overwrites nothing.
 _LINK = ("--no-entry", "-z", f"stack-size={STACK_BYTES}", "--stack-first")
 
 
 def run(
-    command: Sequence[str | Path],
+    command: Sequence[str | Path] | str,
     failure: str,
     folder: Path | None = None,
     environment: Mapping[str, str] | None = None,
 ) -> None:
-    """Runs a tool, whose output the user sees as it is. `environment` adds to ours.
+    """Runs a tool, whose output the user sees as it is. A text is a shell command. `environment` adds to ours.
 
     Raises UserError `failure` with code 1 if it fails.
     """
     sys.stdout.flush()
-    words, known = [str(word) for word in command], {**os.environ, **(environment or {})}
-    if subprocess.run(words, cwd=folder, env=known, stdout=sys.stderr, check=False).returncode:
+    is_shell = isinstance(command, str)
+    words = str(command) if is_shell else [str(word) for word in command]
+    known = {**os.environ, **(environment or {})}
+    if subprocess.run(
+        words, shell=is_shell, cwd=folder, env=known, stdout=sys.stderr, check=False
+    ).returncode:
         raise UserError(failure, 1)
 
 
@@ -80,7 +86,8 @@ class CCompiler:
                 run(
                     [
                         *self.compile,
-                        *_C,
+                        *FREESTANDING_OPTIONS,
+                        "-c",
                         *(["-g"] if debug else []),
                         *options,
                         *found,
@@ -94,45 +101,36 @@ class CCompiler:
             run([*self.link, *_LINK, *strip, *link, "-o", target, *objects], f"{target} cannot be linked")
         target.chmod(0o644)  # linkers make it executable, which it is not
 
-    def needs_libc(self, sources: Sequence[Path], includes: Sequence[Path]) -> bool:
-        """Whether a source includes a system header that a freestanding build lacks."""
-        command = [*self.compile, "-ffreestanding", "-E", *(f"-I{folder}" for folder in includes)]
-        return any(
-            _SYSTEM_HEADER.search(
-                subprocess.run(
-                    [*command, source], capture_output=True, text=True, errors="replace", check=False
-                ).stderr
-            )
-            for source in sources
-        )
-
 
 @cache
-def wasi_compiler() -> tuple[str, ...]:
-    """A clang that has wasi-libc, else zig, whose malloc takes a page for each size class and so needs PSRAM."""
+def wasi_compiler(*, cxx: bool = False) -> tuple[str, ...]:
+    """A clang that has wasi-libc, else zig, whose malloc takes a page for each size class and so needs PSRAM.
+
+    With `cxx`, it also has the C++ library.
+    """
+    language, header = ("c++", "new") if cxx else ("c", "stdio.h")
     if clang := shutil.which("clang"):
         for sysroot in ((), ("--sysroot=/usr",)):
-            command = (clang, "--target=wasm32-wasi", *sysroot, "-Wl,--stack-first")
+            command = (clang, "--target=wasm32-wasi", *sysroot)
             with tempfile.TemporaryDirectory() as scratch:
-                source = b"#include <stdio.h>\nint main(void) {}"
-                probe = [*command, "-x", "c", "-"]
+                source = f"#include <{header}>\nint main(void) {{}}".encode()
+                probe = [*command, "-x", language, "-", *(_CXX_LIBRARIES if cxx else ())]
                 if not subprocess.run(
                     probe, input=source, cwd=scratch, capture_output=True, check=False
                 ).returncode:
                     return command
-    return *zig("C with a standard library"), "cc", "-target", "wasm32-wasi"
+    if cxx:
+        return *zig("C++"), "c++", *_ZIG_WASI
+    return *zig("C with a standard library"), "cc", *_ZIG_WASI
 
 
-def build_with_libc(sources: Sequence[Path], target: Path, includes: Sequence[Path]) -> None:
-    """Builds C for WASI: a command if a source defines main, else a reactor."""
-    model = "command" if any(_MAIN.search(source.read_bytes()) for source in sources) else "reactor"
-    options = [f"-mexec-model={model}", "-Os", "-g", "-Wall", "-Wextra", f"-Wl,{EXPORT_HEAP_BASE}"]
-    options += [f"-Wl,-z,stack-size={WASI_STACK_BYTES}", *(f"-I{folder}" for folder in includes)]
-    run(
-        [*wasi_compiler(), *options, "-o", target, *sources],
-        f"{sources[0].parent} does not compile",
-    )
-    target.chmod(0o644)
+def wasi_linker(compiler: tuple[str, ...], *, has_main: bool, cxx: bool) -> tuple[str, ...]:
+    """The start of the command that links for WASI: a command if a source defines main, else a reactor."""
+    common = (*compiler, f"-mexec-model={'command' if has_main else 'reactor'}", f"-Wl,{EXPORT_HEAP_BASE}")
+    if compiler[-2:] == _ZIG_WASI:
+        return *common, "-Os", "-g"  # for the libraries, which zig compiles now
+    # With -Os, clang would run any wasm-opt that it finds, and the lines would no longer match the code.
+    return *common, "-Wl,--stack-first", *(_CXX_LIBRARIES if cxx else ())
 
 
 @cache
@@ -163,12 +161,15 @@ def zig(language: str = "Zig") -> tuple[str, ...]:
     raise UserError(f"no compiler for {language} was found. Install one with: {pip_install('ziglang')}")
 
 
-def build_zig(source: Path, target: Path, exports: Sequence[str] | None = None) -> None:
+def build_zig(
+    source: Path, target: Path, exports: Sequence[str] | None = None, *, is_safe: bool = False
+) -> None:
     """Makes the module `target`, with names and lines, from a file in Zig and what it imports.
 
-    `exports` selects among the functions that the source exports.
+    `exports` selects among the functions that the source exports. `is_safe` keeps Zig's safety checks.
     """
-    options = ["-target", "wasm32-freestanding", f"-mcpu={_FEATURES}", "-O", "ReleaseSmall", "-fno-strip"]
+    mode = "ReleaseSafe" if is_safe else "ReleaseSmall"
+    options = ["-target", "wasm32-freestanding", f"-mcpu={_FEATURES}", "-O", mode, "-fno-strip"]
     exported = ["-rdynamic"] if exports is None else [f"--export={name}" for name in exports]
     link = ["-fno-entry", *exported, EXPORT_HEAP_BASE, "--stack", str(STACK_BYTES)]
     link.append(f"-femit-bin={target.resolve()}")

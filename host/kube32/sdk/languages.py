@@ -15,6 +15,10 @@ class Language:
     others: tuple[str, ...] = ()
 
 
+C_SUFFIXES = (".c", ".cpp", ".cc", ".cxx")
+C_SOURCES = tuple(f"{place}*{suffix}" for place in ("", "src/**/") for suffix in C_SUFFIXES)
+"""The default sources of a project in C or C++."""
+
 LANGUAGES = {
     "c": Language("C", "main.c", "runtime/k32_app_abi.h", "/build/", ("*.c",)),
     "rust": Language(

@@ -27,6 +27,7 @@ def prepare(
     *,
     no_simulator: bool = False,
     costs: Costs,
+    sanitize: bool = False,
 ) -> Awaitable[None]:
     """Returns the run, which adds to `results` and `findings`. At most one of the two boards is given.
 
@@ -45,10 +46,12 @@ def prepare(
     ]
     steps = replace(steps, neighbors=tuple(neighbors))
     lines, output = SourceLines(), folder / "build" / "test"
+    if sanitize and not project.is_compiled:
+        raise UserError("--sanitize applies only to compiled code")
     try:
         for each in (project, *(Project(neighbor.folder) for neighbor in neighbors)):
             if not (each.has_only_devices or each.is_python):
-                lines.add(*build_stripped(each))
+                lines.add(*build_stripped(each, sanitize=sanitize and each is project))
         for side in run.SIDES:
             histories = waveforms.files_of(waveforms.stem_for(side, output, junit))
             for stale in (*(output / side).glob("*.png"), *histories):

@@ -116,8 +116,6 @@ def test_deploy_removes_an_environment_variable(cluster: SimCluster, tmp_path: P
         cluster.kubectl("create", "deployment", name, "--image=wasm://none")
     elif kind == "project":
         cluster.cli("new", str(tmp_path / name), "--lang", "c")
-        (tmp_path / name / "build").mkdir()
-        (tmp_path / name / "build" / f"{name}.wasm").write_bytes((ROOT / COUNTER).read_bytes())
         source = [str(tmp_path / name)]
     resource = "pod" if kind == "pod" else "deployment"
 

@@ -27,7 +27,7 @@ def test_each_deploy_replaces_the_pod_on_a_node_that_fits_only_one(own_cluster, 
     cluster.control_plane()
     cluster.worker("tiny", "--profile", "board", "--hardware", "cardputer")
     (tmp_path / "build").mkdir()
-    (tmp_path / "main.c").touch()
+    (tmp_path / "devices.yaml").write_text("build: {module: build/hello.wasm}")
     (tmp_path / "pod.yaml").write_text(MANIFEST)
     shutil.copy(ROOT / "examples/counter/counter.wasm", tmp_path / "build/hello.wasm")
     deploy = ("deploy", str(tmp_path), "--node", "tiny")

@@ -72,15 +72,16 @@ class Files:
         rule = {"while": f"{next(iter(self.values))} >= 0", "then": f"{next(iter(self.pins))} on"}
         rules = {"name": self.rules, "numbers": {name: {"max": 999} for name in self.values}, "rules": [rule]}
         devices = {"node": self.node, "devices": {name: switch(pin) for name, pin in self.pins.items()}}
+        if self.program and self.name != "a":
+            devices["build"] = {"module": f"build/{self.program}.wasm"}
         folder = Path(house.write(self.name, json.dumps(devices), json.dumps(rules)))
-        for name in ("main.py", "main.c", "pod.yaml"):
+        for name in ("main.py", "pod.yaml"):
             (folder / name).unlink(missing_ok=True)
         if self.program not in ("", "a"):
             (folder / "pod.yaml").write_text(MANIFEST.replace("NAME", self.program))
         if self.program and self.name == "a":
             (folder / "main.py").write_text(PYTHON % self.version)
         elif self.program:
-            (folder / "main.c").touch()
             (folder / "build").mkdir(exist_ok=True)
             (folder / f"build/{self.program}.wasm").write_bytes(wasmtime.wat2wasm(COMPILED % self.version))
         return str(folder)

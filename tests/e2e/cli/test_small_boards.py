@@ -9,6 +9,7 @@ import pytest
 from kube32.sdk.languages import LANGUAGES
 from tests.conftest import BIN, ROOT, SimCluster
 from tests.e2e.support.newcomer import ALL_TEMPLATES, Newcomer, need
+from tests.support import frames
 
 
 @pytest.fixture(scope="module")
@@ -85,6 +86,19 @@ def test_dev_takes_the_options_of_deploy_and_shows_the_line_of_a_trap(user, monk
         assert dev.until("wasm trap").endswith(f"in k32_handle, at {main}:{number}")
 
 
+def test_logs_names_the_lines_of_a_crash_on_a_board_after_later_edits(desk, user):
+    user.folder = frames.project(user.folder / "frames")
+    user.types("kube32-cli deploy --node tiny --memory 16Ki")
+    desk.kubectl("wait", "--for=condition=Ready", "pod/frames", "--timeout=180s")
+    assert b".debug_line" not in (user.folder / "build/frames.wasm").read_bytes()
+    (user.folder / "src/parser/frame.c").write_text("\n\n" + frames.PARSER.replace("sum = 0", "sum = 1"))
+    user.types("kube32-cli build")
+    user.types("! kubectl get --raw /api/v1/namespaces/default/pods/frames/proxy/")
+    desk.until("the crash", lambda: frames.CALLER in "".join(user.types("(cd / && kube32-cli logs frames)")))
+    log = "\n".join(user.types("kube32-cli logs"))
+    assert f"integer divide by zero in k32_handle, at {frames.DIVISION}" in log and "module byte" not in log
+
+
 def test_a_board_reports_the_real_size_of_a_module_that_is_too_large(desk, user):
     module = (ROOT / "examples/counter/counter.wasm").read_bytes() + b"\0\x80\x80\x14" + bytes(20 << 14)
     (user.folder / "big.wasm").write_bytes(module)
@@ -103,7 +117,7 @@ def test_deploy_prints_its_results_before_its_error_in_one_pipe(user, monkeypatc
     with (user.folder / "main.c").open("a") as source:
         source.write("\n__attribute__((constructor)) static void crash(void) { __builtin_trap(); }\n")
     done = subprocess.run(
-        "kube32-cli build >/dev/null && kube32-cli deploy --node tiny 2>&1",
+        "kube32-cli deploy --node tiny 2>&1",
         shell=True,
         cwd=user.folder,
         env=user.environment,

@@ -12,6 +12,7 @@ from kube32.model.hardware.screen import Screen
 from kube32.project.new import new_project
 from tests.conftest import BIN, node_program
 from tests.patience import PATIENCE_S
+from tests.support import frames
 
 # Mirrors GPIO 0 on GPIO 1 and the LED. The screen and the response show the node's name, which differs.
 SOURCE = """
@@ -81,6 +82,24 @@ def environment(tmp_path):
     }
     assert (tmp_path / "config").read_text() == "not a kubeconfig"
     assert not (tmp_path / "clusters").exists()
+
+
+def test_sanitize_finds_an_overrun_that_passes_without_it(tmp_path, environment):
+    steps = "steps:\n- request: {path: /24, contains: mean 3}\n- request: {path: /123456}"
+    folder = frames.project(tmp_path / "frames", **{"test.yaml": steps})
+
+    def tested(*options):
+        command = [BIN / "kube32-cli", "test", "--timeout", str(PATIENCE_S), *options]
+        return subprocess.run(command, cwd=folder, env=environment, capture_output=True, text=True)
+
+    assert tested().returncode == 0
+    done = tested("--sanitize", "--board", "cardputer")
+    assert done.returncode == 1, done.stdout + done.stderr
+    _, *reports = done.stdout.split(" FAILED test.yaml:3 ")
+    assert len(reports) == 2, done.stdout
+    for report in reports:
+        assert f"in k32_handle, at {frames.OVERRUN}" in report
+        assert "at abort: array index out of bounds" in report
 
 
 def test_failures_and_differences_are_reported(tmp_path, environment):

@@ -30,7 +30,8 @@ def follow_ingress(shell, printed):
 
 @pytest.fixture
 def shell(tmp_path):
-    (tmp_path / "examples").symlink_to(MANUAL / "examples")
+    for name in ("examples", "firmware"):
+        (tmp_path / name).symlink_to(MANUAL / name)
     with closing(Shell(tmp_path)) as made:
         yield made
 
@@ -39,9 +40,12 @@ def shell(tmp_path):
 def test_the_tutorial_as_it_is(shell, control_plane_kind):
     for command, shown in session():
         if command.startswith("kube32-cli deploy"):
-            (shell.folder / "heating/devices.yaml").write_text(
-                re.findall(r"```yaml\n(.*?)```", GUIDE, re.DOTALL)[0]
-            )
+            settings = re.findall(r"```yaml\n(.*?)```", GUIDE, re.DOTALL)[0]
+            if (
+                shell.folder / "heating/build/thermostat.wasm"
+            ).exists():  # the upgrade step for the guide of 0.8.0
+                settings += "build: {module: build/thermostat.wasm}\n"
+            (shell.folder / "heating/devices.yaml").write_text(settings)
         if command.startswith("kube32-sim up"):
             board = " --control-plane devkit" * (control_plane_kind == "firmware")
             done = shell.run(f"{command} --listen 127.0.0.1:{own_port()}{board}")

@@ -17,7 +17,7 @@ import yaml
 from kube32.contract import resource_of
 from kube32.project.new import new_project
 from kube32.python import runtime
-from tests.conftest import ROOT, SimCluster
+from tests.conftest import SimCluster
 from tests.e2e.python.cluster import ask, pod_of, write
 from tests.e2e.support import cardputer
 from tests.e2e.support.desk import CORE, DEVICES, HARDWARE
@@ -205,8 +205,6 @@ def test_a_driver_gets_the_default_pins_too(house, tmp_path):
 def test_the_rules_of_another_tool_are_refused(house, tmp_path):
     alerts = {"rules.yaml": "groups: [{name: pods, rules: [{alert: Down, expr: up == 0}]}]"}
     new_project(folder := tmp_path / "counter", "c")
-    (folder / "build").mkdir()
-    shutil.copy(ROOT / "examples/counter/counter.wasm", folder / "build")
     deploy(house, write(folder, {"rules.yaml": "flags: [away]"}))
     assert "rules.yaml:1: " in house.refusal("deploy", write(folder, alerts), "--prune")
 

@@ -9,7 +9,7 @@ from tests.conftest import ROOT
 from tests.support.checking import assert_marked, findings, run, write
 
 from kube32.project.new import new_project
-from kube32.project.source import DEVICE_TEMPLATES, EMPTY_TEMPLATE, TEMPLATES, Project
+from kube32.project.source import DEVICE_TEMPLATES, EMPTY_TEMPLATE, TEMPLATES
 
 pytestmark = pytest.mark.tier("medium")
 
@@ -109,7 +109,8 @@ def test_correct_code_gets_no_warning(tmp_path, code):
 
 @pytest.mark.parametrize("folder", sorted(PROJECTS), ids=lambda folder: folder.name)
 def test_an_example_has_no_warning_and_a_strict_test(tmp_path, folder):
-    copy = shutil.copytree(folder, tmp_path / folder.name)
+    copy = shutil.copytree(folder, tmp_path / "examples" / folder.name)
+    (tmp_path / "firmware").symlink_to(ROOT / "firmware")  # for the headers that the examples in C share
     assert findings(copy) == []
     assert all("strict" not in file.read_text() for file in folder.glob("test.yaml"))
 
@@ -186,13 +187,6 @@ def test_a_data_file_with_invalid_json_gets_a_warning(tmp_path, content, line):
 def test_a_colon_in_the_expression_of_an_f_string_is_explained(tmp_path, code):
     valid = 'a = "text"\nprint(f"at: {a[1:2]:>3} { {1: 2}[1] }")\n'
     assert_marked(tmp_path / "app", {"main.py": valid + code})
-
-
-def test_a_built_module_takes_precedence_over_the_one_beside_the_source(tmp_path):
-    folder = shutil.copytree(EXAMPLES / "counter", tmp_path / "counter")
-    assert run("deploy", folder, "--dry-run").exit_code == 0
-    write(folder, {"build/counter.wasm": "damaged"})
-    assert [each["file"] for each in findings(folder)] == [str(Project(folder).module)]
 
 
 @pytest.mark.parametrize(

@@ -18,6 +18,7 @@ def deploy(tmp_path):
     new_project(tmp_path / "air", "c", "driver")
     (tmp_path / "air/build").mkdir()
     (tmp_path / "air/build/air.wasm").write_bytes(wasmtime.wat2wasm(DRIVER))
+    (tmp_path / "air/devices.yaml").write_text("build: {module: build/air.wasm}")
     return lambda *options: CliRunner().invoke(
         app, ["deploy", str(tmp_path / "air"), "--dry-run", "-o", "json", *options]
     )

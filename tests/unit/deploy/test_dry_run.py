@@ -16,6 +16,7 @@ ASKER = """(module
   (import "env" "k32_publish" (func (param i32 i32 i32 i32) (result i32)))
   (import "env" "k32_fs_size" (func (param i32) (result i32)))
   (memory 1) (func (export "k32_tick") (param i32) (result i32) (i32.const 0)))"""
+PREBUILT = "build: {module: build/asker.wasm}"
 POD_YAML = """
 apiVersion: apps/v1
 kind: Deployment
@@ -77,7 +78,7 @@ def test_a_port_makes_a_service_that_finds_the_pod(file: Path) -> None:
 def test_a_folders_manifest_stays_but_for_what_is_missing(file: Path) -> None:
     folder = file.parents[1]
     (folder / "pod.yaml").write_text(POD_YAML)
-    (folder / "main.c").write_text("")
+    (folder / "devices.yaml").write_text(PREBUILT)
     (deployment,) = planned(str(folder), "--env", "B=3")
     (container,) = deployment["spec"]["template"]["spec"]["containers"]
     assert container["env"] == [{"name": "A", "value": "1"}, {"name": "B", "value": "3"}]
@@ -94,15 +95,15 @@ def test_what_is_wrong_is_named(file: Path) -> None:
     folder = file.parents[1]
     assert "--port 70000" in refused(str(file), "--port", "70000")
     assert '"x" is not a whole number' in refused(str(file), "--hardware", "led=x")
-    (folder / "main.c").write_text("")
+    (folder / "devices.yaml").write_text(PREBUILT)
     (folder / "pod.yaml").write_text("{apiVersion: v1, kind: ConfigMap, metadata: {name: asker}}")
     assert "no object is a Pod" in refused(str(folder))
     (folder / "pod.yaml").write_text(POD_YAML.replace("containers:", "container:"))
     assert "spec.template.spec.containers" in refused(str(folder))
     (folder / "pod.yaml").write_text(POD_YAML)
     file.unlink()
-    assert "kube32-cli build" in refused(str(folder))
-    (folder / "main.c").unlink()
+    assert "asker.wasm does not exist" in refused(str(folder))
+    (folder / "devices.yaml").unlink()
     assert "nothing to build" in refused(str(folder))
 
 
@@ -137,7 +138,7 @@ def test_a_deployment_with_a_pin_is_recreated(file, requests):
         "limits:", f"{requests}limits:"
     )
     (file.parents[1] / "pod.yaml").write_text(manifest)
-    (file.parents[1] / "main.c").write_text("")
+    (file.parents[1] / "devices.yaml").write_text(PREBUILT)
     (deployment,) = planned(str(file.parents[1]))
     assert deployment["spec"]["strategy"] == {"type": "Recreate"}
 
@@ -147,7 +148,7 @@ def test_a_deployment_with_a_pin_is_recreated(file, requests):
 )
 def test_a_deployment_with_a_device_is_recreated(file, hardware, strategy):
     (file.parents[1] / "pod.yaml").write_text(POD_YAML)
-    (file.parents[1] / "main.c").write_text("")
+    (file.parents[1] / "devices.yaml").write_text(PREBUILT)
     (deployment,) = planned(str(file.parents[1]), "--hardware", hardware)
     assert deployment["spec"].get("strategy", {}).get("type") == strategy
 
@@ -159,9 +160,8 @@ def test_a_deployment_with_a_device_is_recreated(file, hardware, strategy):
 def test_another_tools_devices_yaml_is_refused_with_its_line(file, text):
     folder = file.parents[1]
     (folder / "pod.yaml").write_text(POD_YAML)
-    (folder / "main.c").write_text("")
-    (folder / "devices.yaml").write_text(text)
+    (folder / "devices.yaml").write_text(f"{text}\n{PREBUILT}")
     done = CliRunner().invoke(app, ["deploy", "--dry-run", str(folder)])
     assert done.exit_code == 2 and re.search(r"devices.yaml:\d: ", done.stderr)
-    (folder / "devices.yaml").write_text("name: bench")
+    (folder / "devices.yaml").write_text(f"name: bench\n{PREBUILT}")
     assert planned(str(folder))[0]["metadata"]["labels"]["kube32.io/project"] == "bench"

@@ -50,3 +50,17 @@ def test_a_folder_that_is_deleted_says_so(folder: Path) -> None:
     folder.rename(folder.with_name("elsewhere"))
     with pytest.raises(UserError, match="hello no longer exists"):
         sources.changed()
+
+
+def test_the_inputs_of_a_build_are_watched_wherever_they_are(folder: Path) -> None:
+    (folder / "build").mkdir()
+    names = ["../shared.h", "build/own.wasm"]
+    for name in names:
+        (folder / name).write_text("a")
+    sources = Sources(folder)
+    (folder / "main.c").write_text("saved during the build")
+    sources.follow(map(Path, [*names, "main.c"]))
+    assert sources.changed() == ["main.c"]
+    for name in names:
+        (folder / name).write_text("bc")
+    assert sources.changed() == names

@@ -27,8 +27,8 @@ def test_the_heater_is_on_only_while_the_thermostat_runs():
         caller["memory"].write(caller, len(data).to_bytes(4, "little"), size)
         return 200
 
-    _, device = yaml.safe_load_all((EXAMPLE / "devices.yaml").read_text())
-    limit_s = device["spec"]["config"]["max-on-s"]
+    device = yaml.safe_load((EXAMPLE / "devices.yaml").read_text())["devices"]["heater"]
+    limit_s = device["config"]["max-on-s"]
     heater, store = Running("switch", max_on_s=limit_s), wasmtime.Store()
     module = wasmtime.Module(store.engine, (EXAMPLE / "thermostat.wasm").read_bytes())
     imports = [

@@ -42,6 +42,7 @@ devices:
     "test.yaml": "steps: [restart]",
 }
 # A valid value of each top-level field, and what it adds to the printed manifests.
+COUNTER = ROOT / "examples/counter/counter.wasm"
 FIELDS = {
     "devices": ("{}", "Deployment"),
     "node": ("shed", '"nodeName": "shed"'),
@@ -56,6 +57,7 @@ FIELDS = {
     "callbacks": ("wait", "CALLBACKS"),
     "broker": ("cluster", "Deployment"),
     "defaults": ("0.8.0", "Deployment"),
+    "build": (f"{{module: {json.dumps(str(COUNTER))}}}", "hardware.kube32.io/ipc"),
     "connect": ("[db.example:5432]", '"kube32.io/connect": "db.example:5432"'),
     "listen": ("[2121]", '"hostPort": 2121'),
     "httpPort": ("81", '"kube32.io/http-socket": "81"'),
@@ -91,6 +93,8 @@ def test_each_field_works_without_devices(tmp_path, field):
     value, effect = FIELDS[field]
     code = "from machine import Timer\nTimer(period=100, callback=print)"
     files = {"devices.yaml": f"{field}: {value}", "main.py": code, "a.txt": ""}
+    if field == "build":
+        del files["main.py"]
     assert effect in json.dumps(list(printed(tmp_path / "app", files).values()), indent=1)
     assert [each["severity"] for each in findings(tmp_path / "app")] == ["note"] * (field == "defaults")
 
@@ -98,12 +102,10 @@ def test_each_field_works_without_devices(tmp_path, field):
 @pytest.mark.parametrize("field", ["name", "node", "programNode", "timezone"])
 def test_a_field_works_without_devices_beside_compiled_code(tmp_path, field):
     new_project(folder := tmp_path / "attic", "c")
-    (folder / "build").mkdir()
-    shutil.copy(ROOT / "examples/counter/counter.wasm", folder / "build/attic.wasm")
+    shutil.copy(COUNTER, folder)
     value, effect = FIELDS[field]
-    assert effect in json.dumps(
-        list(printed(folder, {"devices.yaml": f"{field}: {value}"}).values()), indent=1
-    )
+    settings = f"{field}: {value}\nbuild: {{module: counter.wasm}}"
+    assert effect in json.dumps(list(printed(folder, {"devices.yaml": settings}).values()), indent=1)
 
 
 def test_numbers_and_their_page_run_on_the_files_node(tmp_path):

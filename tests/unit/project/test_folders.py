@@ -23,7 +23,8 @@ def dry_run(folder, files):
 
 
 @pytest.fixture
-def compiled(tmp_path):
+def compiled(tmp_path, monkeypatch):
+    monkeypatch.setattr("kube32.project.build.build", lambda _: None)  # the fast tier has no time to compile
     new_project(folder := tmp_path / "attic", "c")
     (folder / "build").mkdir()
     shutil.copy(Path(__file__).parents[3] / "examples/counter/counter.wasm", folder / "build/attic.wasm")

@@ -37,9 +37,8 @@ spec:
 
 @pytest.fixture
 def deploy(tmp_path):
-    (tmp_path / "main.c").touch()
-    (tmp_path / "build").mkdir()
-    shutil.copy(COUNTER, tmp_path / "build/hello.wasm")
+    shutil.copy(COUNTER, tmp_path / "hello.wasm")
+    (tmp_path / "devices.yaml").write_text("build: {module: hello.wasm}")
 
     def run(text, encoding="utf-8", options=()):
         (tmp_path / "pod.yaml").write_text(text, encoding, newline="\r\n")
@@ -86,8 +85,7 @@ def test_no_wrong_type_ends_in_a_traceback(deploy, wrong):
 
 
 @pytest.mark.parametrize("text", ["", "# nothing yet\n", "---\n"])
-def test_an_empty_manifest_is_not_ignored_silently(deploy, tmp_path, text):
-    shutil.copy(COUNTER, tmp_path / f"build/{tmp_path.name}.wasm")
+def test_an_empty_manifest_is_not_ignored_silently(deploy, text):
     done = deploy(text, options=["--name", "hello"])
     assert (
         done.exit_code == 0 and "pod.yaml defines no objects, so only the module is deployed" in done.stderr

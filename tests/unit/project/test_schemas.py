@@ -31,6 +31,7 @@ files: [settings.json, www]
 connect: [db.example:5432, "*:123/udp"]
 listen: [21, 53/udp]
 httpPort: 80
+build: {sources: src/*.c, exclude: [a], include: b, defines: {A: 1, B: }, flags: -O2, linkFlags: [-lm], stack: 4Ki}
 sockets: 4
 tlsSessions: 1
 page: {public: true, port: 30080, history: [garden.lawn]}
