@@ -18,7 +18,7 @@ from kube32.console.messages import BUILD
 from kube32.contract import paths
 from kube32.system.disk import write_atomic
 from kube32_build import folders
-from kube32_build.compile import narrow_loads, pio
+from kube32_build.compile import narrow_loads, oversize, pio
 from kube32_build.compile.pio import platformio
 from kube32_build.generate import partitions, project
 from kube32_build.image import images, padding, signing
@@ -57,7 +57,12 @@ def build(
         for note in project.write(board, folder):
             BUILD.say(note)
         if not (if_needed and _is_up_to_date(board, folder)):
-            _compile(board, folder)
+            try:
+                _compile(board, folder)
+            except UserError:
+                oversize.check(board, folder)
+                raise
+        oversize.check(board, folder)
         built = images.build_folder(board, folder)
         if elf := images.elf_file(built):
             for warning in narrow_loads.warnings(elf):
@@ -68,6 +73,17 @@ def build(
                 signing.sign_file(program, program, key)
         images.make(board, built, folder / "image")
     return folder / "image"
+
+
+def is_built(board: Board, *, key: SigningKey | None = None) -> bool:
+    """Whether `build` with `if_needed` would compile nothing. Changes nothing. Raises UserError, OSError."""
+    board = signing.board_for(board, key)
+    folder = project.default_folder(board)
+    return (
+        bool(images.built_programs(board, folder))
+        and project.is_current(board, folder)
+        and _is_up_to_date(board, folder)
+    )
 
 
 def _make_room_for_signature(board: Board, program: Path) -> None:

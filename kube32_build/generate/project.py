@@ -151,6 +151,14 @@ def write(board: Board, folder: Path, link: bool = False) -> list[str]:
     return notes
 
 
+def is_current(board: Board, folder: Path) -> bool:
+    """Whether `write` would change no file. Raises UserError, OSError."""
+    wanted = files(board)
+    if _record(folder).keys() != wanted.keys():
+        return False
+    return all((folder / name).is_file() and (folder / name).read_bytes() == wanted[name] for name in wanted)
+
+
 def last_change(folder: Path) -> float:
     """The modification time of the newest rendered file. Raises UserError, OSError."""
     return max((folder / name).stat().st_mtime for name in _record(folder))

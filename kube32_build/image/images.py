@@ -41,9 +41,15 @@ def default_folder(board: Board) -> Path:
     return project.default_folder(board) / "image"
 
 
+def build_folders(board: Board, place: Path) -> tuple[Path, Path]:
+    """Where ESP-IDF and PlatformIO build in a project."""
+    return place / "build", place / ".pio" / "build" / board.id
+
+
 def built_programs(board: Board, place: Path) -> list[Path]:
     """The app images that ESP-IDF and PlatformIO have built in a project."""
-    programs = [place / "build" / "kube32.bin", place / ".pio" / "build" / board.id / "firmware.bin"]
+    of_idf, of_platformio = build_folders(board, place)
+    programs = [of_idf / "kube32.bin", of_platformio / "firmware.bin"]
     return [program for program in programs if program.is_file()]
 
 

@@ -137,7 +137,6 @@ class BoardSetup(ABC):
             board_is_named=options.board is not None,
         )
         recipe = self._board.download_mode if self._board else _DOWNLOAD_MODE
-        # The chip stays in its loader during the build: on some boards it takes a button to get there.
         with connected(port, recipe, wishes.patience_s) as loader:
             with flashing.restarted_on_error(loader):
                 board = self._identify(loader.facts, wishes)
@@ -147,12 +146,15 @@ class BoardSetup(ABC):
                     self._check_image(board, self._image)
                 wishes = self._with_consent_to_erase(loader, board, wishes)
                 commit = self._prepare(board, former_name)
-                image = self._image or firmware.read_for(board, self._build(board), self._known)
-                flashing.check_size(image.flash_bytes, loader.facts)
-                commit()
-            self._screen.say("Flashing...")
-            flashing.install(loader, image, port, wishes, self._screen)
+                is_built = self._image is not None or esp.is_built(board, key=options.signing_key)
+                image = (self._image or self._built(board)) if is_built else None
+            if image is not None:
+                self._install(loader, image, wishes, commit)
+            else:
+                loader.start()
         self._port = loader.port
+        if image is None:
+            image = self._build_and_install(board, wishes, commit)
         with self._step("Waiting for the firmware to start"):
             status = flashing.await_firmware(self._port, wishes)
         # A board that has kept its settings drives no pin until it knows its type.
@@ -160,6 +162,36 @@ class BoardSetup(ABC):
             with identity.Connection(self._port) as console:
                 provisioning.store_commands(console, [f"BOARD:{board.hardware[0].name}"], status)
         return status.get("node", "")
+
+    def _build_and_install(
+        self, board: Board, wishes: flashing.Wishes, commit: Callable[[], None]
+    ) -> firmware.Firmware:
+        """The board runs its old firmware during the build, so it may have got pods or files since the checks."""
+        self._screen.say(
+            "Building the firmware. A first build downloads about 1 GB of tools and takes several minutes..."
+        )
+        image = self._built(board)
+        if has_pods(status := self._status()):
+            raise UserError(
+                f"the board has started pods during the build. Run kubectl drain {status['node']}, "
+                "and then this again. Nothing was written",
+                Exit.BOARD,
+            )
+        with connected(self._port, board.download_mode, wishes.patience_s) as loader:
+            with flashing.restarted_on_error(loader):
+                wishes = self._with_consent_to_erase(loader, board, wishes)
+            self._install(loader, image, wishes, commit)
+        self._port = loader.port
+        return image
+
+    def _install(
+        self, loader: Loader, image: firmware.Firmware, wishes: flashing.Wishes, commit: Callable[[], None]
+    ) -> None:
+        with flashing.restarted_on_error(loader):
+            flashing.check_size(image.flash_bytes, loader.facts)
+            commit()
+        self._screen.say("Flashing...")
+        flashing.install(loader, image, self._port, wishes, self._screen)
 
     def _with_consent_to_erase(
         self, loader: Loader, board: Board, wishes: flashing.Wishes
@@ -191,11 +223,9 @@ class BoardSetup(ABC):
         self._lacks_psram = not (board.psram_bytes if trusts_board else facts.psram_bytes)
         return board
 
-    def _build(self, board: Board) -> Path:
-        self._screen.say(
-            "Preparing the firmware. A first build downloads about 1 GB of tools and takes several minutes..."
-        )
-        return esp.build(board, if_needed=True, key=self._options.signing_key)
+    def _built(self, board: Board) -> firmware.Firmware:
+        folder = esp.build(board, if_needed=True, key=self._options.signing_key)
+        return firmware.read_for(board, folder, self._known)
 
     @contextmanager
     def _step(self, text: str) -> Iterator[None]:

@@ -2,12 +2,13 @@
 
 import json
 import os
+import re
 import shutil
 import sys
 import threading
 
 import pytest
-from kube32_build.compile import esp
+from kube32_build.compile import esp, oversize
 from kube32_build.device import doctor
 from kube32_build.generate import project
 from tests.support.waiting import poll
@@ -74,6 +75,63 @@ def test_a_build_waits_only_for_one_of_the_same_board_and_says_so(sources, tmp_p
         may_end.set()
         for thread in threads:
             thread.join()
+
+
+def test_a_change_is_noticed_before_it_is_rendered(sources, tmp_path, monkeypatch):
+    board = catalog.board("devkit")
+    monkeypatch.setenv("KUBE32_BUILD_DIR", str(tmp_path / "build"))
+    monkeypatch.setattr(esp, "_compile", lambda board, place: images.write(place / "build"))
+    assert not esp.is_built(board)
+    esp.build(board)
+    assert esp.is_built(board)
+    (sources / "node/new.cpp").touch()
+    assert not esp.is_built(board)
+
+
+@pytest.mark.parametrize("tool_fails", [True, False])
+def test_a_program_that_exceeds_its_slot_is_refused_with_settings(sources, tmp_path, monkeypatch, tool_fails):
+    def link(board, place):
+        (place / "build").mkdir()
+        (place / "build/kube32.elf").touch()
+        (place / "build/kube32.bin").write_bytes(bytes(0x240000 + 30_000))
+        if tool_fails:
+            raise UserError("could not build")
+
+    monkeypatch.setattr(esp, "_compile", link)
+    with pytest.raises(UserError, match="exceeds its OTA slot by 30000 bytes") as refusal:
+        esp.build(catalog.board("devkit"), tmp_path / "project")
+    assert str(refusal.value).splitlines()[1:] == [
+        "- `components: [control-plane]` (no MQTT bridge)",
+        "- `native_code: false` (slower pods)",
+        "- `components: []` (only a worker)",
+    ]
+
+
+def test_an_earlier_large_program_does_not_hide_a_compilers_error(sources, tmp_path, monkeypatch):
+    def fail(board, place):
+        (place / "build").mkdir()
+        for name in ("kube32.elf", "kube32.bin"):
+            (place / "build" / name).write_bytes(bytes(0x250000))
+            os.utime(place / "build" / name, (0, 0))
+        raise UserError("could not build")
+
+    monkeypatch.setattr(esp, "_compile", fail)
+    with pytest.raises(UserError, match="could not build"):
+        esp.build(catalog.board("devkit"), tmp_path / "project")
+
+
+@pytest.mark.parametrize("excess", [1, 50_000, 90_000, 500_000])
+def test_each_advised_setting_is_valid_in_a_board_file(tmp_path, excess):
+    lines = oversize.advice(catalog.board("devkit-octal"), excess).splitlines()[1:]
+    assert lines
+    for line in lines:
+        fields = re.findall("`(.*?)`", line)
+        (tmp_path / "mine.yaml").write_text("\n".join(["extends: devkit-octal", *fields]))
+        assert line not in oversize.advice(catalog.board("mine", tmp_path), excess)
+
+
+def test_a_worker_that_is_far_too_large_is_sent_to_its_partitions():
+    assert "larger OTA slots" in oversize.advice(catalog.board("cardputer"), 100_000)
 
 
 @pytest.mark.parametrize("variable", ["KUBE32_BUILD_DIR", "PLATFORMIO_CORE_DIR"])

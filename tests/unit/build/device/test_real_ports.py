@@ -56,7 +56,44 @@ def assert_keeps_pods(desk, board):
     assert (ended.code, board.downloads) == (0, 0) and "Keeping firmware" in ended.err
 
 
+def setup_with_a_build(desk, board, monkeypatch, meanwhile):
+    def build(*_, **__):
+        desk.clock.sleep(10)
+        meanwhile()
+        return desk.image
+
+    monkeypatch.setattr("kube32_build.compile.esp.obstacles", lambda environment, folder: [])
+    monkeypatch.setattr("kube32_build.compile.esp.is_built", lambda *_, **__: False)
+    monkeypatch.setattr("kube32_build.compile.esp.build", build)
+    return desk.types("setup", "devkit", "--usb", "--no-release", "--port", board.cable.path)
+
+
+@pytest.mark.parametrize("adapter", [CH340, OWN_USB])
+def test_a_board_runs_its_firmware_during_a_build(desk, monkeypatch, adapter):
+    board, seen = ready(desk, "tiny", adapter), []
+    ended = setup_with_a_build(desk, board, monkeypatch, lambda: seen.append(desk.responds(board)))
+    assert (ended.code, seen, board.downloads) == (0, [True], 2)
+
+
+@pytest.mark.parametrize("adapter", [CH340, OWN_USB])
+def test_a_blank_board_is_flashed_after_a_build(desk, monkeypatch, adapter):
+    board = desk.plug("tiny", adapter)
+    assert setup_with_a_build(desk, board, monkeypatch, lambda: None).code == 0
+    assert desk.responds(board)
+
+
+def test_monitor_confirms_a_command_without_facts(desk):
+    board = ready(desk, "tiny")
+    assert desk.types("monitor", "REBOOT", "--port", board.cable.path).out == "REBOOT: ok\n"
+
+
 # --- setup never flashes a board with pods ---
+
+
+def test_a_board_that_gets_pods_during_the_build_is_not_flashed(desk, monkeypatch):
+    board = ready(desk, "tiny")
+    ended = setup_with_a_build(desk, board, monkeypatch, lambda: setattr(board.kube32, "pods", 1))
+    assert (ended.code, board.downloads) == (4, 1) and "kubectl drain tiny" in ended.err
 
 
 def test_the_garbage_of_a_rate_change_spoils_no_response(desk):
