@@ -210,11 +210,8 @@ def monitor(
 
     if commands:
         for verb, facts in watch.ask(port, list(commands)):
-            print(
-                json.dumps({verb: facts})
-                if as_json
-                else "\n".join(f"{name}={value}" for name, value in facts.items())
-            )
+            lines = [f"{name}={value}" for name, value in facts.items()]
+            print(json.dumps({verb: facts}) if as_json else "\n".join(lines or [f"{verb}: ok"]))
             if crash := facts.get("lastCrash"):
                 for place in _explainer(elf, board, source, sha256)(crash):
                     print(f"   {place}", file=sys.stderr)

@@ -111,6 +111,16 @@ class Console:
             self.diagnosis.read(text)
         return texts
 
+    def take_unfinished(self) -> str:
+        """Returns the text that has come since the last line end, and forgets it."""
+        pending, self._pending = self._pending, b""
+        return shown(pending)
+
+    @property
+    def pending_bytes(self) -> int:
+        """The length of the line that has not ended yet."""
+        return len(self._pending)
+
     def ask(self, command: str, patience_s: float, others: list[str] | None = None) -> Answer | None:
         """Returns the response, or None after a timeout or in a boot loop. `others` gets all other lines."""
         self.send(f"\nK32_CMD:{command}")

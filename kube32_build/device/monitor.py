@@ -17,6 +17,7 @@ from kube32_build.device.ports import Port
 PREFIX = "K32_CMD:"
 ANSWER_S = 5
 _LOOK_S = 0.3
+_UNFINISHED_S = 2
 _ATTEMPTS = 4
 _QUERIES = ("STATUS", "STORE", "HEAP", "POOL", "TASKS", "NET")
 Show = Callable[[str], None]
@@ -110,11 +111,25 @@ class Follower:
                 self._ends.wait(_LOOK_S)
 
     def _follow(self, console: Console) -> None:
-        while not self._ends.is_set():
-            for line in console.read():
-                self._show(line)
-                for further in self._explain(line):
-                    self._show(f"   {further}")
+        """The last words before a hang or an unplug may lack their line end."""
+        heard_at, pending = time.monotonic(), 0
+        try:
+            while not self._ends.is_set():
+                lines = console.read()
+                if lines or console.pending_bytes != pending:
+                    heard_at, pending = time.monotonic(), console.pending_bytes
+                elif pending and time.monotonic() - heard_at >= _UNFINISHED_S:
+                    lines = [console.take_unfinished()]
+                for line in lines:
+                    self._show_explained(line)
+        finally:
+            if console.pending_bytes:
+                self._show_explained(console.take_unfinished())
+
+    def _show_explained(self, line: str) -> None:
+        self._show(line)
+        for further in self._explain(line):
+            self._show(f"   {further}")
 
     def send(self, text: str) -> None:
         """Sends a command; its prefix may be left out."""

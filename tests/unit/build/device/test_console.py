@@ -2,8 +2,10 @@
 
 import json
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
+from kube32_build.device import monitor
 from kube32_build.device.console import Console
 from kube32_build.device.ports import Port
 from tests.unit.build.device.conftest import Run, Usb
@@ -164,6 +166,21 @@ def test_the_monitor_shows_no_control_characters(run: Run, usb: Usb) -> None:
     ended = run("monitor", "--seconds", "1")
     assert ended.code == 0
     assert "\x1b" not in ended.out
+
+
+def test_an_unfinished_line_is_shown_after_a_pause_and_at_the_end(monkeypatch) -> None:
+    chunks, shown = [b"Wait", b"", b"ing", b"", b"", b"", b"next\n", b"last words"], []
+    follower = monitor.Follower(Port("test"), shown.append, lambda line: [])
+
+    def read_for_a_second(_):
+        if len(chunks) == 1:
+            follower.stop()
+        return chunks.pop(0)
+
+    console = Console(Port("test"), SimpleNamespace(in_waiting=0, read=read_for_a_second))
+    monkeypatch.setattr(monitor, "time", SimpleNamespace(monotonic=lambda: -len(chunks)))
+    follower._follow(console)
+    assert shown == ["Waiting", "next", "last words"]
 
 
 class Chunks:
