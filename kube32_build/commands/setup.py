@@ -58,6 +58,11 @@ def _wifi_or_usb(context: click.Context, _: click.Parameter, wifi: str | None) -
 @click.option("--name", default="", metavar="NAME", help="Node name (default: the board's current name).")
 @control_plane_option
 @click.option(
+    "--scan-i2c",
+    is_flag=True,
+    help="List the board's I2C parts as lines for devices.yaml. This drives its SDA and SCL pins.",
+)
+@click.option(
     "--yes",
     "-y",
     is_flag=True,
@@ -112,6 +117,7 @@ def setup(
     context: str,
     address: str,
     control_plane: bool = False,
+    scan_i2c: bool = False,
     **options: Any,
 ) -> None:
     """Turn a connected board into a Ready node.
@@ -120,8 +126,10 @@ def setup(
     It is safe to run again: a board that runs pods is never flashed. Without BOARD, it asks which board this is
     unless IMAGE or the chip identifies it.
     """
-    from kube32_build.device.kubeconfig import target_file
+    from kube32.client.cluster import Target
+    from kube32_build.device.kubeconfig import context_of, target_file
     from kube32_build.device.screen import Terminal
+    from kube32_build.setup import parts
     from kube32_build.setup.board import Options
     from kube32_build.setup.cluster import CurrentCluster
     from kube32_build.setup.control_plane import ControlPlaneSetup
@@ -132,10 +140,11 @@ def setup(
     if options["usb"] and (address or options["plain"]):
         raise UserError("--address and --plain apply to Wi-Fi, not to --usb")
     if control_plane:
-        status = ControlPlaneSetup(port, Options(**options), chosen.known(), Terminal()).run(
-            target_file(kubeconfig)
-        )
+        kubeconfig = target_file(kubeconfig)
+        status = ControlPlaneSetup(port, Options(**options), chosen.known(), Terminal()).run(kubeconfig)
+        context = context_of(status["node"])
     else:
         cluster = CurrentCluster(kubeconfig, context, address, usb=options["usb"])
         status = Setup(port, Options(**options), cluster, chosen.known(), Terminal()).run()
-    print(json.dumps(status) if as_json else f"Node {status['node']} is Ready.")
+    print(json.dumps(status) if as_json else f"Node {status['node']} is Ready.", flush=True)
+    parts.name_parts(Target(kubeconfig, context, ""), status["node"], Terminal().say, scans=scan_i2c)

@@ -39,7 +39,7 @@ class Access:
     @property
     def context(self) -> str:
         """The name of its kubeconfig context."""
-        return f"kube32-{self.node}"
+        return context_of(self.node)
 
     def rendered(self, server: str = "") -> str:
         """Its kubeconfig, with `server` in place of the address that the board reports."""
@@ -51,6 +51,11 @@ class Access:
             self.context,
             server_name=NAMES.api_server_name,
         )
+
+
+def context_of(node: str) -> str:
+    """The name of the kubeconfig context of a control plane board."""
+    return f"kube32-{node}"
 
 
 def target_file(given: Path | None) -> Path:

@@ -16,6 +16,7 @@ from kube32.contract.devices import NO_READING
 from kube32.contract.outputs import reason_text
 from kube32.model.devices import problem_of, readings_of
 from kube32.model.objects import Obj, name_of, namespace_of, spec_of, status_of
+from kube32.operations import i2c_parts
 from kube32.operations.names import plain_name
 
 _DENIED = (HTTPStatus.UNAUTHORIZED, HTTPStatus.FORBIDDEN)
@@ -58,7 +59,22 @@ async def show(cluster: Cluster, selection: Selection, *, as_json: bool) -> int:
     else:
         where = "any namespace" if selection.all_namespaces else f"namespace {cluster.namespace}"
         print(f"No Devices found in {where}.", file=sys.stderr)
+    if not (as_json or selection.names or selection.selector):
+        await _name_unused_parts(cluster)
     return int(bool(selection.names) and any(row["status"] != "Healthy" for row in rows))
+
+
+async def _name_unused_parts(cluster: Cluster) -> None:
+    try:
+        nodes = await cluster.client.list("Node", metadata_only=True)
+        parts = [part for node in nodes.items for part in await i2c_parts.unused(cluster, node)]
+    except ApiError as error:
+        if error.code in _DENIED:  # as for a user of one namespace
+            return
+        raise
+    if parts:
+        sys.stdout.flush()
+        print(i2c_parts.listing(parts), file=sys.stderr)
 
 
 async def watch(cluster: Cluster, selection: Selection, interval_s: float, *, as_json: bool) -> int:

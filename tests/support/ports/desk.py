@@ -46,6 +46,7 @@ class Desk:
         )
         monkeypatch.setattr("kube32_build.setup.cluster.CurrentCluster", lambda *_, **__: self._cluster())
         monkeypatch.setattr("kube32_build.device.kubeconfig.connected", self._try_context)
+        monkeypatch.setattr("kube32_build.setup.parts.name_parts", lambda *_, **__: None)
 
     def plug(self, name, adapter=CH340, *, reports_mac=True, **options):
         """A board that is blank, unless `options` say otherwise."""
