@@ -126,6 +126,9 @@ async def test_a_crash_fails_the_scenario_in_which_it_happened(own_cluster, tmp_
         f"The firmware crashed: {CRASH}",
     ]
     assert report.verdict(crashed).startswith("RESTARTED")
+    assert "2 matching, 0 different, 0 skipped, 1 with an unexpected restart" in report.summary(
+        [first, crashed, last]
+    )
 
 
 @pytest.mark.tier("nightly")

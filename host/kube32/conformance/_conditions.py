@@ -12,9 +12,17 @@ class Needs:
 
     what: str
     holds: Callable[[Side], bool]
+    also: Needs | None = None
+    """A condition that is checked first."""
 
     def __call__(self, side: Side) -> bool:
-        return self.holds(side)
+        return not self.missing(side)
+
+    def missing(self, side: Side) -> str:
+        """The `what` of the first condition that fails, or nothing."""
+        if self.also is not None and (first := self.also.missing(side)):
+            return first
+        return "" if self.holds(side) else self.what
 
 
 CLUSTER_LIMITS = Needs("the cluster limits of a board as control plane", lambda side: side.psram_bytes > 0)

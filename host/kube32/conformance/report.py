@@ -42,11 +42,14 @@ def summary(results: Sequence[Result]) -> str:
     accepted = sorted({reason for result in results for reason in result.accepted})
     failed, skipped = _counts(results)
     alike = sum(bool(result.problems and result.failed_alike) for result in results)
+    restarted = sum(bool(result.restarts) for result in results)
     totals = (
         f"{len(results)} scenario{'s' * (len(results) != 1)}, {sum(r.compared for r in results)} comparisons: "
-        f"{len(results) - failed - skipped} matching, {failed - alike} different, "
+        f"{len(results) - failed - skipped} matching, {failed - alike - restarted} different, "
         f"{f'{alike} failed on both, ' if alike else ''}{skipped} skipped"
     )
+    if restarted:
+        totals += f", {restarted} with an unexpected restart"
     lines = [f"Accepted difference: {reason}" for reason in accepted]
     lines += _skipped_by_reason(results)
     lines += _node_lines(results)

@@ -169,7 +169,9 @@ async def _note_restarts(witness: Witness, planned: Collection[str], result: Res
 def _judge(sessions: Sequence[Session], result: Result, number: int) -> None:
     tested = sessions[0]
     result.pod_nodes = tested._pod_nodes & {node.name for node in tested.side.nodes}
-    result.problems += result.restarts
+    if result.restarts:  # whatever else differs may only follow from them
+        result.problems[:] = result.restarts
+        return
     for session in sessions:
         result.problems += [f"{session.side.label} cluster: {failure}" for failure in session.failures]
     if len(sessions) == 2 and not result.skipped:

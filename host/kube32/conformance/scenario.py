@@ -62,11 +62,9 @@ class Scenario:
             return f"needs {', '.join(missing)}, which the profile {side.limits.profile} does not serve"
         if self.only_if is None or self.only_if(side):
             return ""
-        return (
-            f"needs {self.only_if.what}"
-            if isinstance(self.only_if, Needs)
-            else "its only_if condition is false"
-        )
+        if isinstance(self.only_if, Needs):
+            return f"needs {self.only_if.missing(side)}"
+        return "its only_if condition is false"
 
     def lacking(self, side: Side) -> str:
         """Why it must be skipped on this cluster; "" if it can run."""

@@ -21,13 +21,9 @@ def _has_storage(side: Side) -> bool:
 
 _PORT = Needs("a port that can reset the board", _can_reset)
 _JOURNAL = Needs(
-    "a port that can reset the board, and a board that is the control plane",
-    lambda side: _can_reset(side) and side.schedulable[0].is_control_plane,
+    "a board that is the control plane", lambda side: side.schedulable[0].is_control_plane, _PORT
 )
-_STORAGE = Needs(
-    "a port that can reset the board, and a board with storage",
-    lambda side: _can_reset(side) and _has_storage(side),
-)
+_STORAGE = Needs("a board with storage", _has_storage, _PORT)
 
 
 async def _reset(s: Session) -> None:
