@@ -131,13 +131,20 @@ class Follower:
         for further in self._explain(line):
             self._show(f"   {further}")
 
-    def send(self, text: str) -> None:
-        """Sends a command; its prefix may be left out."""
+    def send(self, text: str, *, checks_settings: bool = False) -> None:
+        """Sends a command; its prefix may be left out. A setting gets a checksum if the firmware checks that."""
+        command = text.removeprefix(PREFIX)
+        verb, colon, _ = command.partition(":")
+        if verb == "ROLE":
+            self._show("-- a new role deletes the board's data: use kube32-build provision --change-role")
+            return
+        if checks_settings and colon and verb in storing.VERBS:
+            command = storing.with_checksum(command)
         if self._console is None:
             self._show("-- the board is not connected")
             return
         with suppress(UserError):
-            self._console.send(text if text.startswith(PREFIX) else PREFIX + text)
+            self._console.send(PREFIX + command)
 
     def stop(self) -> None:
         """Lets `run` return."""
@@ -159,6 +166,7 @@ def talk(port: Port, show: Show, explain: Callable[[str], list[str]]) -> None:
     from prompt_toolkit.patch_stdout import patch_stdout
 
     commands = known_commands(port)
+    checks_settings = any(command.startswith("SET:") for command in commands)
     follower = Follower(port, show, explain)
     faults: list[UserError] = []
 
@@ -179,7 +187,7 @@ def talk(port: Port, show: Show, explain: Callable[[str], list[str]]) -> None:
         try:
             while not faults:
                 if text := session.prompt("> ").strip():
-                    follower.send(text)
+                    follower.send(text, checks_settings=checks_settings)
         except EOFError, KeyboardInterrupt:
             pass
         follower.stop()

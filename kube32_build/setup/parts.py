@@ -6,7 +6,7 @@ from collections.abc import Callable
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster, Target, connected
 from kube32.console.errors import UserError
-from kube32.contract import NAMES
+from kube32.contract import ABI
 from kube32.model.objects import status_of
 from kube32.operations import i2c_parts
 
@@ -24,7 +24,7 @@ def name_parts(target: Target, node: str, say: Callable[[str], None], *, scans: 
 
 async def _name_parts(cluster: Cluster, name: str, say: Callable[[str], None], *, scans: bool) -> None:
     node = await cluster.client.get("Node", name)
-    if status_of(node).get("allocatable", {}).get(NAMES.resource_i2c, "0") == "0":
+    if status_of(node).get("allocatable", {}).get(ABI.grants["i2c"].resources[0], "0") == "0":
         if scans:
             raise UserError("its board has no I2C bus")
         return

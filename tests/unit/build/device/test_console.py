@@ -183,6 +183,23 @@ def test_an_unfinished_line_is_shown_after_a_pause_and_at_the_end(monkeypatch) -
     assert shown == ["Waiting", "next", "last words"]
 
 
+@pytest.mark.parametrize(
+    ("typed", "is_checked", "sent"),
+    [
+        ("NAME:kitchen", True, ["K32_CMD:SET:29c2f009:NAME:kitchen"]),
+        ("K32_CMD:NAME:kitchen", False, ["K32_CMD:NAME:kitchen"]),
+        ("REBOOT:force", True, ["K32_CMD:REBOOT:force"]),
+        ("ROLE:worker", True, []),
+    ],
+)
+def test_a_typed_setting_gets_a_checksum_and_a_typed_role_is_not_sent(typed, is_checked, sent) -> None:
+    lines, shown = [], []
+    follower = monitor.Follower(Port("test"), shown.append, lambda line: [])
+    follower._console = SimpleNamespace(send=lines.append)
+    follower.send(typed, checks_settings=is_checked)
+    assert lines == sent and ("--change-role" in "".join(shown)) == (not sent)
+
+
 class Chunks:
     """A serial device that delivers one chunk after each command."""
 
