@@ -8,10 +8,10 @@ control-plane:
   note: API server, object store and controllers
   sources: [src/api/*, src/controllers/*, node/control_plane*, platform/esp32s3/control_plane.cpp]
   sdkconfig:
-    # 32 for the API, 8 to kubelets, 10 for listeners and UDP, 6 for clients of pods. The 8 sockets of pods take 16,
-    # because a host port also holds a waiting peer.
-    CONFIG_LWIP_MAX_SOCKETS: 72
-    CONFIG_LWIP_MAX_ACTIVE_TCP: 72
+    # 32 for the API, 8 to kubelets, 10 for listeners and UDP, 6 for clients of pods, 8 for viewers. The 8 sockets of
+    # pods take 16, because a host port also holds a waiting peer.
+    CONFIG_LWIP_MAX_SOCKETS: 80
+    CONFIG_LWIP_MAX_ACTIVE_TCP: 80
     # Kubeconfigs hold the address, so ask DHCP for the last one. The TCP/IP task then writes to NVS.
     CONFIG_LWIP_DHCP_RESTORE_LAST_IP: true
     CONFIG_LWIP_TCPIP_TASK_STACK_SIZE: 4096

@@ -308,7 +308,7 @@ API = """
     kinds listener yaml_answers
     tables selectors
     custom
-    counts _subscribers printers admission
+    counts _subscribers _viewed_topics printers admission
     routes
     schema
     http

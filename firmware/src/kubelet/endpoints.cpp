@@ -346,6 +346,9 @@ async::Task<void> Endpoints::events(Request request) {
     if (only.empty()) { // other pods may have a channel of this name
         node_.surroundings.channels().feed(request.segments[1], request.segments[2], as_bytes(payload));
     }
+    if (only.empty() || only == names::viewers_pod) {
+        services_.viewers().send(request.segments[1], request.segments[2], payload);
+    }
     for (const PodPtr &pod : registry_.all()) {
         pod->stir();
     }

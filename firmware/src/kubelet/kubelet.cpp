@@ -336,6 +336,7 @@ std::string Kubelet::State::deliver_locally(const std::string &space, const std:
         return {};
     }
     channels_.feed(space, topic, as_bytes(payload));
+    services_.viewers().send(space, topic, payload);
     std::string served(",");
     for (const PodPtr &pod : registry_.all()) {
         pod->stir();

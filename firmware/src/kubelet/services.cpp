@@ -3,17 +3,29 @@
 
 #include "kube32/base/node_log.hpp"
 #include "kube32/base/request_frame.hpp"
+#include "kube32/generated/names.hpp"
 #include "kube32/json/streamed.hpp"
 #include "kube32/platform/files.hpp"
 #include "kube32/platform/system.hpp"
 
 namespace kube32::kubelet {
 
+namespace {
+
+async::Task<void> announce_viewers(client::Api &api, std::string space) {
+    std::string path = client::path_of("kube32.io/v1", space, "topics", names::presence_topic);
+    path += "?viewers=1";
+    co_await api.tell("POST", std::move(path), "application/octet-stream", std::string());
+}
+
+} // namespace
+
 Services::Services(async::Loop &loop, client::Api &api, Registry &registry, AccountTokens &tokens,
                    const std::string &node, std::string host, std::string file)
     : loop_(loop), registry_(registry), file_(std::move(file)), local_(loop, registry), remote_(loop, api),
       forwarder_(loop, node, local_, remote_, table_), calls_(loop, api, forwarder_, table_),
-      listeners_(loop, std::move(host), forwarder_, table_), tokens_(tokens) {}
+      viewers_(loop, [&api](std::string space) { return announce_viewers(api, std::move(space)); }),
+      listeners_(loop, std::move(host), forwarder_, table_, viewers_), tokens_(tokens) {}
 
 void Services::resume() {
     if (!platform::exists(file_)) {
@@ -35,6 +47,7 @@ Error Services::take_routes(std::string table) {
     if (!error) {
         is_saved_ = is_saved_ && json_hash(table_.whole()) == before;
         forwarder_.forget();
+        viewers_.follow();
         listeners_.follow();
     }
     return error;

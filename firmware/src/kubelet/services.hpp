@@ -30,6 +30,7 @@ class Services {
     async::Task<int32_t> ask(PodPtr pod, wasm::ServiceCall call, uint32_t wait_ms, std::string &body);
 
     LocalPods &local() { return local_; }
+    proxy::Viewers &viewers() { return viewers_; }
     const proxy::Forwarder &forwarder() const { return forwarder_; }
     const proxy::Listeners &listeners() const { return listeners_; }
     const proxy::RouteTable &table() const { return table_; }
@@ -46,6 +47,7 @@ class Services {
     proxy::RemotePods remote_;
     proxy::Forwarder forwarder_;
     proxy::ServiceCalls calls_;
+    proxy::Viewers viewers_;
     proxy::Listeners listeners_;
     AccountTokens &tokens_;
 };

@@ -264,7 +264,7 @@ bool Server::admits() {
         return budget_->admits();
     }
     // Where memory is short one client at a time learns that.
-    const size_t open = tasks_.size();
+    const size_t open = tasks_.size() - handler_.uncounted();
     const bool lacks_session_memory = has_small_sessions() && open > limits::tls_idle_connections &&
                                       !memory::has_free(memory::Work::queues, open * session_bytes);
     const bool is_full =

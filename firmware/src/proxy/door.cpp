@@ -4,10 +4,14 @@
 #include "kube32/base/memory.hpp"
 #include "kube32/base/request_frame.hpp"
 #include "kube32/base/words.hpp"
+#include "kube32/formats/event_streams.hpp"
+#include "kube32/formats/strings.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/messages_devices.hpp"
+#include "kube32/generated/messages_streams.hpp"
 #include "kube32/generated/names.hpp"
+#include "kube32/json/streamed.hpp"
 #include "kube32/proxy/paths.hpp"
 
 #include <algorithm>
@@ -117,12 +121,13 @@ async::Task<void> pass_on(async::Loop &loop, PodAnswer answer, net::Exchange &ex
     const auto bytes =
         size_t(answer.length < 0 ? most_bytes : std::clamp<int64_t>(answer.length, 1, most_bytes));
     std::vector<uint8_t> piece = memory::for_request([bytes] { return std::vector<uint8_t>(bytes); });
+    const uint64_t stall_ms = answer.stall_ms != 0 ? answer.stall_ms : limits::stream_write_stall_ms;
     int32_t got = is_empty || exchange.request.method == "HEAD" ? 0 : 1;
     while (got > 0) {
         got = co_await answer.body->read(piece);
         if (got > 0) {
-            const auto sent = co_await async::within(loop, limits::stream_write_stall_ms,
-                                                     exchange.write(std::span(piece).first(size_t(got))));
+            const auto sent =
+                co_await async::within(loop, stall_ms, exchange.write(std::span(piece).first(size_t(got))));
             got = sent && *sent ? got : -1;
         }
     }
@@ -133,8 +138,8 @@ async::Task<void> pass_on(async::Loop &loop, PodAnswer answer, net::Exchange &ex
     co_await exchange.end();
 }
 
-Door::Door(async::Loop &loop, Forwarder &forwarder, const RouteTable &table)
-    : table_(table), loop_(loop), forwarder_(forwarder),
+Door::Door(async::Loop &loop, Forwarder &forwarder, const RouteTable &table, Viewers &node_viewers)
+    : table_(table), loop_(loop), forwarder_(forwarder), viewers_(node_viewers),
       server_(loop, *this, nullptr, uint32_t(limits::api_read_stall_ms), limits::ingress_connections) {}
 
 async::Task<void> Door::handle(net::Exchange &exchange) {
@@ -148,6 +153,25 @@ async::Task<void> Door::handle(net::Exchange &exchange) {
 
 PodAnswer Door::in_place_of(PodAnswer missed, const ServicePort &port) const {
     return in_its_place(std::move(missed), port.service);
+}
+
+Feed Door::feed_of(const net::Exchange &exchange) const {
+    const std::string_view path = before_first(exchange.request.target, '?');
+    PodAnswer unused;
+    const std::optional<ServicePort> port = choose(exchange, path, unused);
+    if (!port) {
+        return {};
+    }
+    const bool has_policy = table_.has_ingress_policy(port->space);
+    return {port->space, event_streams::topics_at(port->streams, path),
+            has_policy ? json_hash(table_.whole()["ingressPolicies"]) : 0};
+}
+
+// The table may have changed while the request waited.
+PodAnswer Door::open_stream(net::Exchange &exchange) {
+    Feed feed = feed_of(exchange);
+    return feed.topics.empty() ? in_its_place(abi::not_here)
+                               : viewers_.open(exchange, *this, std::move(feed));
 }
 
 async::Task<PodAnswer> Door::ask(net::Exchange &exchange) {
@@ -180,10 +204,22 @@ async::Task<PodAnswer> Door::ask(net::Exchange &exchange) {
         : got == Got::too_much          ? in_words(503, text::routes::busy.text)
                                         : in_words(400, text::routes::body_late.text);
     }
+    const bool is_stream = request.method == "GET" && !event_streams::topics_at(port->streams, path).empty();
+    if (is_stream && !table_.has_ingress_policy(port->space)) {
+        co_return open_stream(exchange);
+    }
+    if (is_stream) { // ingress rules admit a viewer if they let its request reach a pod
+        request.method = "HEAD";
+    }
     request.headers = for_pod(exchange);
     request.client = exchange.client_address();
     PodAnswer answer = co_await forwarder_.send(*port, request);
-    co_return in_place_of(std::move(answer), *port);
+    answer = in_place_of(std::move(answer), *port);
+    if (is_stream) {
+        const bool is_admitted = answer.status < 400 || answer.status == 404 || answer.status == 405;
+        co_return is_admitted ? open_stream(exchange) : in_words(answer.status, text::streams::denied.text);
+    }
+    co_return answer;
 }
 
 } // namespace kube32::proxy

@@ -1,6 +1,8 @@
 // Ranks Ingress rules.
 #include "kube32/proxy/ingress.hpp"
 
+#include "kube32/formats/event_streams.hpp"
+
 #include <algorithm>
 #include <tuple>
 
@@ -54,17 +56,20 @@ std::optional<Backend> match(const RouteTable &table, std::string_view host, std
     const size_t colon = std::min(whole.substr(0, 1) == "[" ? whole.npos : whole.find(':'), whole.size());
     const std::string_view name = std::string_view(whole).substr(0, colon);
     std::optional<Backend> best;
-    std::tuple<int, size_t, bool> best_rank;
+    std::tuple<int, bool, size_t, bool> best_rank;
     for (const JsonView ingress : table.ingresses()) {
+        const std::string streams = ingress["streams"].text();
+        const bool is_stream = !event_streams::topics_at(streams, path).empty();
         for (const JsonView rule : ingress["rules"]) {
             const std::string wanted = in_small_letters(rule["host"].text());
             const std::string below = rule["path"].text();
             const bool is_exact = rule["pathType"].is("Exact");
-            const std::tuple<int, size_t, bool> rank(host_rank(wanted, name), below.size(), is_exact);
-            const bool fits = std::get<0>(rank) != 0 && path_fits(below, is_exact, path);
-            if (fits && (!best || rank > best_rank)) {
+            const bool fits = path_fits(below, is_exact, path);
+            const std::tuple<int, bool, size_t, bool> rank(host_rank(wanted, name), is_stream,
+                                                           fits ? below.size() + 1 : 0, fits && is_exact);
+            if (std::get<0>(rank) != 0 && (fits || is_stream) && (!best || rank > best_rank)) {
                 best = Backend{ingress["namespace"].text(), rule["service"].text(),
-                               port_of(rule["port"].text())};
+                               port_of(rule["port"].text()), is_stream ? streams : std::string()};
                 best_rank = rank;
             }
         }

@@ -55,7 +55,12 @@ class Listeners::Ingress final : public Door {
         if (backend->port != 0) {
             found = table_.find(backend->space, backend->service, backend->port);
         }
-        if (!found && backend->port == 0) {
+        if (!backend->streams.empty()) { // it needs no Service
+            if (!found) {
+                found.emplace().space = backend->space;
+            }
+            found->streams = backend->streams;
+        } else if (!found && backend->port == 0) {
             instead = in_words(503, words(text::routes::no_named_port, backend->space, backend->service));
         } else if (!found) {
             instead = in_words(
@@ -65,8 +70,9 @@ class Listeners::Ingress final : public Door {
     }
 };
 
-Listeners::Listeners(async::Loop &loop, std::string host, Forwarder &forwarder, const RouteTable &table)
-    : loop_(loop), host_(std::move(host)), forwarder_(forwarder), table_(table) {}
+Listeners::Listeners(async::Loop &loop, std::string host, Forwarder &forwarder, const RouteTable &table,
+                     Viewers &viewers)
+    : loop_(loop), host_(std::move(host)), forwarder_(forwarder), table_(table), viewers_(viewers) {}
 
 Listeners::~Listeners() = default;
 
@@ -77,7 +83,7 @@ void Listeners::close() {
 }
 
 Error Listeners::open_pod_port(uint16_t port, Served served) {
-    pod_port_ = std::make_unique<PodPort>(loop_, forwarder_, table_, std::move(served));
+    pod_port_ = std::make_unique<PodPort>(loop_, forwarder_, table_, viewers_, std::move(served));
     return pod_port_->open(std::string(PodPort::host), port);
 }
 
@@ -86,7 +92,7 @@ uint16_t Listeners::pod_port() const {
 }
 
 Error Listeners::open_ingress(const std::string &host, uint16_t port) {
-    ingress_ = std::make_unique<Ingress>(loop_, forwarder_, table_);
+    ingress_ = std::make_unique<Ingress>(loop_, forwarder_, table_, viewers_);
     return ingress_->open(host, port);
 }
 
@@ -105,7 +111,7 @@ void Listeners::follow() {
         if (open_.count(number) != 0) {
             continue;
         }
-        auto port = std::make_unique<NodePort>(loop_, forwarder_, table_);
+        auto port = std::make_unique<NodePort>(loop_, forwarder_, table_, viewers_);
         const Error error = port->open(host_, number);
         if (error) {
             const std::string_view why = error.text(); // "host:port: cause"

@@ -12,8 +12,9 @@ class PodPort final : public Door {
   public:
     static constexpr std::string_view host = "127.0.0.1";
 
-    PodPort(async::Loop &loop, Forwarder &forwarder, const RouteTable &table, Listeners::Served served)
-        : Door(loop, forwarder, table), served_(std::move(served)) {}
+    PodPort(async::Loop &loop, Forwarder &forwarder, const RouteTable &table, Viewers &viewers,
+            Listeners::Served served)
+        : Door(loop, forwarder, table, viewers), served_(std::move(served)) {}
 
   private:
     std::optional<ServicePort> choose(const net::Exchange &exchange, std::string_view path,

@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import Protocol
 
 from kube32.api._subscribers import Subscribers
+from kube32.api._viewed_topics import ViewedTopics
 from kube32.api.computed import Views
 from kube32.api.counts import MoveCounts, RequestCounts
 from kube32.api.custom.controller import CustomKinds
@@ -89,9 +90,11 @@ class Cluster:
     _api_hosts: set[str] = field(default_factory=set, init=False)
     _api_ports: set[int] = field(default_factory=set, init=False)
     _subscribers: Subscribers = field(init=False)
+    _viewed: ViewedTopics = field(init=False)
 
     def __post_init__(self) -> None:
         self._subscribers = Subscribers(self.store)
+        self._viewed = ViewedTopics(self.store)
 
     @classmethod
     def open(

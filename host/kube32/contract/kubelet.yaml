@@ -42,7 +42,7 @@ endpoints:
     path: [namespace, topic]
     note: "the body is an event for the subscribed pods; answers {\"delivered\": how many took it}"
     parameters:
-      pod: "for this pod alone"
+      pod: "for this pod alone; with - for the viewers of event streams alone"
 
   # A move asks with leave=frozen, checkpoint and uid. The pod is then *held* for that Checkpoint: the kubelet looks by itself, and at
   # each /thaw, whether the Checkpoint is over and whose the pod is, and goes on with its copy or drops it. The copy outlives the pod's

@@ -141,6 +141,20 @@ class Constants(Mapping[str, int]):
     """86400000: a node keeps the saved state of a deleted workload this long, in case a restored backup brings it back"""
     pod_publish_stall_ms: Final[int]
     """1000: if the control plane has not taken an event in this time, a full queue drops its oldest event, so that local subscribers still get new ones"""
+    event_stream_annotation_bytes: Final[int]
+    """1024: the annotation kube32.io/event-stream of one Ingress or Service"""
+    event_stream_name_bytes: Final[int]
+    """32: name of a Server-Sent Event; a longer one is left out"""
+    viewer_heartbeat_ms: Final[int]
+    """15000: longest time between the comments of an event stream, and between a node's announcements of its viewers"""
+    viewer_announce_ms: Final[int]
+    """2000: a node waits this long for the control plane to take an announcement"""
+    viewer_lease_ms: Final[int]
+    """40000: the control plane sends streamed topics to a node for this long after its announcement"""
+    viewer_backlog_bytes: Final[int]
+    """32768: a viewer that is further behind than this, beyond TCP's buffers, is dropped"""
+    viewer_stall_ms: Final[int]
+    """10000: a viewer that takes nothing for this long is dropped"""
     pod_publish_names_bytes: Final[int]
     """512: of the list of local subscribers that a node sends to the control plane with an event"""
     node_offline_start_ms: Final[int]
@@ -418,6 +432,8 @@ class Limits(Constants):
     """5000: a NodePort that another process has is tried again after this"""
     ingress_connections: Final[int]
     """laptop 4096, sim 256, board-psram 8, board 4: connections per listener; further ones replace idle connections or get 503"""
+    node_viewers: Final[int]
+    """laptop 500, sim 64, board-psram 8, board 0: viewers of event streams per node; a further one replaces the oldest"""
     ingress_body_bytes: Final[int]
     """laptop 268435456, sim 67108864, board-psram 131072, board 65536: request bodies buffered per listener (503 if exceeded)"""
     routes_bytes: Final[int]
@@ -700,6 +716,13 @@ class Limits(Constants):
         state_collect_ms: int = ...,
         state_orphan_ms: int = ...,
         pod_publish_stall_ms: int = ...,
+        event_stream_annotation_bytes: int = ...,
+        event_stream_name_bytes: int = ...,
+        viewer_heartbeat_ms: int = ...,
+        viewer_announce_ms: int = ...,
+        viewer_lease_ms: int = ...,
+        viewer_backlog_bytes: int = ...,
+        viewer_stall_ms: int = ...,
         pod_publish_names_bytes: int = ...,
         node_offline_start_ms: int = ...,
         node_leave_ms: int = ...,
@@ -834,6 +857,7 @@ class Limits(Constants):
         proxy_held_bytes_in_all: int = ...,
         node_port_retry_ms: int = ...,
         ingress_connections: int = ...,
+        node_viewers: int = ...,
         ingress_body_bytes: int = ...,
         routes_bytes: int = ...,
         routes_settle_ms: int = ...,

@@ -78,6 +78,13 @@ constants:
   state_collect_ms:           {value: 30000, note: "between a node's checks for saved state whose workload was deleted"}
   state_orphan_ms:            {value: 86400000, note: "a node keeps the saved state of a deleted workload this long, in case a restored backup brings it back"}
   pod_publish_stall_ms:       {value: 1000, note: "if the control plane has not taken an event in this time, a full queue drops its oldest event, so that local subscribers still get new ones"}
+  event_stream_annotation_bytes: {value: 1024, note: "the annotation kube32.io/event-stream of one Ingress or Service"}
+  event_stream_name_bytes:    {value: 32, note: "name of a Server-Sent Event; a longer one is left out"}
+  viewer_heartbeat_ms:        {value: 15000, note: "longest time between the comments of an event stream, and between a node's announcements of its viewers"}
+  viewer_announce_ms:         {value: 2000, note: "a node waits this long for the control plane to take an announcement"}
+  viewer_lease_ms:            {value: 40000, note: "the control plane sends streamed topics to a node for this long after its announcement"}
+  viewer_backlog_bytes:       {value: 32768, note: "a viewer that is further behind than this, beyond TCP's buffers, is dropped"}
+  viewer_stall_ms:            {value: 10000, note: "a viewer that takes nothing for this long is dropped"}
   pod_publish_names_bytes:    {value: 512, note: "of the list of local subscribers that a node sends to the control plane with an event"}
   node_offline_start_ms:      {value: 10000, note: "a worker that has not joined this long after its start runs the pods that need no control plane"}
   node_leave_ms:              {value: 20000, note: "a worker that is stopped waits so long at most for its pods to leave"}
@@ -221,6 +228,7 @@ limits:
   proxy_held_bytes_in_all:    {value: {laptop: 134217728, sim: 16777216, board-psram: 65536, board: 16384}, note: "bodies of the requests that wait for pods at one server; more get 503"}
   node_port_retry_ms:         {value: 5000, note: "a NodePort that another process has is tried again after this"}
   ingress_connections:        {value: {laptop: 4096, sim: 256, board-psram: 8, board: 4}, note: "connections per listener; further ones replace idle connections or get 503"}
+  node_viewers:               {value: {laptop: 500, sim: 64, board-psram: 8, board: 0}, note: "viewers of event streams per node; a further one replaces the oldest"}
   ingress_body_bytes:         {value: {laptop: 268435456, sim: 67108864, board-psram: 131072, board: 65536}, note: "request bodies buffered per listener (503 if exceeded)"}
   routes_bytes:               {value: {sim: 4194304, board-psram: 65536, board: 16384}, note: "one route table"}
   routes_settle_ms:           {value: 20, note: "changes of Services and their pods within this make one route table"}

@@ -149,7 +149,7 @@ class Names:
     grant_capabilities: Final[list[str]]
     """['DISPLAY', 'KEYBOARD', 'SPEAKER', 'SD', 'CHIP_TEMP']"""
     idle_annotations: Final[dict[str, str]]
-    """{'kube32.io/wasm-stack': 'each module has as much stack as its node gives to one', 'kube32.io/core': 'the node chooses the core', 'kube32.io/prefer-nodes': 'use a preferred nodeAffinity', 'kube32.io/event-stream': 'an Ingress sends no events; a pod can stream its answer', 'kube32.io/cluster-telemetry': 'ask the API server, as kubectl top does', 'kube32.io/stats-topic': 'requests are not counted', 'kube32.io/placement=hardware': 'pods do not follow their hardware, so this one needs a node with all its devices', 'kube32.io/rmt-rx': 'receive pulses with the resource esp32.io/edges'}"""
+    """{'kube32.io/wasm-stack': 'each module has as much stack as its node gives to one', 'kube32.io/core': 'the node chooses the core', 'kube32.io/prefer-nodes': 'use a preferred nodeAffinity', 'kube32.io/event-stream': 'only an Ingress or a Service has streams, and their topic kube32.cluster carries no telemetry', 'kube32.io/cluster-telemetry': 'ask the API server, as kubectl top does', 'kube32.io/stats-topic': 'requests are not counted', 'kube32.io/placement=hardware': 'pods do not follow their hardware, so this one needs a node with all its devices', 'kube32.io/rmt-rx': 'receive pulses with the resource esp32.io/edges'}"""
     migration_policies: Final[list[str]]
     """['OnDrain', 'Never', 'Auto']"""
     placements: Final[list[str]]
@@ -174,6 +174,10 @@ class Names:
     """['.svc', '.svc.cluster.local']"""
     ingress_class: Final = "kube32"
     ingress_controller: Final = "kube32.io/ingress"
+    ann_event_stream: Final = "kube32.io/event-stream"
+    presence_topic: Final = "kube32.presence"
+    telemetry_topic: Final = "kube32.cluster"
+    viewers_pod: Final = "-"
     ann_ingress: Final = "kube32.io/ingress"
     header_signature: Final = "X-Kube32-Signature"
     alpn_small_records: Final = "kube32-small-records"

@@ -714,7 +714,7 @@ features:
 virtual:
   join:   {path: /apis/kube32.io/v1/join, verbs: [create], note: "a worker's certificate request"}
   egress: {path: /apis/kube32.io/v1/egress, verbs: [create], note: "for nodes: a pod's call to a host outside the cluster, or what NetworkPolicy allows it"}
-  topics: {path: "/apis/kube32.io/v1/namespaces/{namespace}/topics/{topic}", verbs: [create], note: "an event for the subscribed pods; ?pod=NAME for one pod. A node adds ?publisher=UID to an mqtt. topic"}
+  topics: {path: "/apis/kube32.io/v1/namespaces/{namespace}/topics/{topic}", verbs: [create], note: "an event for the subscribed pods; ?pod=NAME for one pod. A node adds ?publisher=UID to an mqtt. topic, and announces its viewers with ?viewers=1"}
   users: {path: "/apis/kube32.io/v1/users[/{user}]", verbs: [create, delete, get, list], note: "users' certificates and tokens: a certificate request or nothing (then a token) in, the credential out"}
   nodecredentials: {path: "/apis/kube32.io/v1/nodecredentials/{node}", verbs: [delete], note: "revokes a node's certificate and token, and the invitation that it joined with"}
   backup: {path: /apis/kube32.io/v1/backup, verbs: [create], note: "for administrators: streams all objects, credentials and modules"}
@@ -893,7 +893,7 @@ names:
     kube32.io/wasm-stack: "each module has as much stack as its node gives to one"
     kube32.io/core: "the node chooses the core"
     kube32.io/prefer-nodes: "use a preferred nodeAffinity"
-    kube32.io/event-stream: "an Ingress sends no events; a pod can stream its answer"
+    kube32.io/event-stream: "only an Ingress or a Service has streams, and their topic kube32.cluster carries no telemetry"
     kube32.io/cluster-telemetry: "ask the API server, as kubectl top does"
     kube32.io/stats-topic: "requests are not counted"
     kube32.io/placement=hardware: "pods do not follow their hardware, so this one needs a node with all its devices"
@@ -918,6 +918,10 @@ names:
   service_domains: [".svc", ".svc.cluster.local"]
   ingress_class: kube32                          # the default IngressClass and its controller
   ingress_controller: kube32.io/ingress
+  ann_event_stream: kube32.io/event-stream       # of an Ingress or a Service: PATH=TOPIC,TOPIC;PATH=...
+  presence_topic: kube32.presence                # of a stream: the number of viewers
+  telemetry_topic: kube32.cluster                # upstream's telemetry, which nothing publishes here
+  viewers_pod: "-"                               # in place of a pod's name: an event for the node's viewers alone
   ann_ingress: kube32.io/ingress                 # of a Node: HOST:PORT of its Ingress listener
   header_signature: X-Kube32-Signature           # of an image, to a node without TLS: kubelet.yaml, "join"
   alpn_small_records: kube32-small-records       # HTTP/1.1; a kubelet selects it to get records of tls_record_bytes

@@ -1095,6 +1095,16 @@ class Sockets:
     def not_own_pod(self) -> str:
         """the pod is not on this node, or lacks the capability SOCKETS"""
 
+class Streams:
+    def form(self, *, limit: object, topic_limit: object) -> str:
+        """must be PATH=TOPIC,TOPIC;PATH=... in at most {limit} bytes: a path starts with \"/\" and has no query, and a topic has 1 to {topic_limit} bytes and is no MQTT topic"""
+    def no_viewers(self) -> str:
+        """a board without PSRAM serves no event streams; open this path on another node"""
+    def no_memory(self) -> str:
+        """the node lacks the memory for another viewer"""
+    def denied(self) -> str:
+        """a NetworkPolicy restricts this namespace, and the request did not get through to a pod of the Service"""
+
 class Tls:
     def refused(self, *, cause: object) -> str:
         """the certificate is not trusted: {cause}"""
@@ -2801,6 +2811,7 @@ class Texts:
     roles: Roles
     signing: Signing
     sockets: Sockets
+    streams: Streams
     tls: Tls
     workloads: Workloads
     blockers: Blockers

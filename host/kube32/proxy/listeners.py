@@ -8,10 +8,11 @@ from kube32.client.tasks import Tasks
 from kube32.contract import Limits, text
 from kube32.model.objects import Obj
 from kube32.proxy.forward import Forwarder
-from kube32.proxy.matching import match
+from kube32.proxy.matching import Backend, match
 from kube32.proxy.pods import Pods
 from kube32.proxy.serving import Listener
 from kube32.proxy.table import RouteTable, ServicePort, TableError, parse
+from kube32.proxy.viewers import Announce, Viewers
 from kube32.system import sockets
 from kube32.system.disk import write_atomic
 
@@ -34,6 +35,7 @@ class Listeners:
         limits: Limits,
         file: Path,
         host: str,
+        announce_viewers: Announce,
         ingress: tuple[str, int] | None = None,
     ) -> None:
         self.table = RouteTable()
@@ -42,6 +44,7 @@ class Listeners:
         self._file = file
         self._host = host
         self.forwarder = Forwarder(node, local, remote, lambda: self.table, limits)
+        self.viewers = Viewers(limits, announce_viewers)
         self._open: dict[int, Listener] = {}
         # NodePorts that another process has, and why they cannot be had.
         self._refused: dict[int, str] = {}
@@ -54,6 +57,7 @@ class Listeners:
                 *ingress,
                 lambda host, path: match(self.table, host, path),
                 self.forwarder,
+                self.viewers,
                 limits,
             )
 
@@ -69,6 +73,7 @@ class Listeners:
         """Closes all listeners."""
         self._listens = False
         await self._tasks.close()
+        await self.viewers.close()
         listeners = [*self._open.values(), *([self.ingress] if self.ingress is not None else [])]
         self._open.clear()
         await asyncio.gather(*(listener.stop() for listener in listeners))
@@ -79,6 +84,7 @@ class Listeners:
         """
         self.table = parse(data)
         self.forwarder.forget(self.table)
+        self.viewers.follow()
         await asyncio.to_thread(self._save, data)
         if not self._listens:
             return {}
@@ -128,11 +134,11 @@ class Listeners:
             self._refused = {port: cause for port, cause in self._refused.items() if port in wanted}
 
     async def _listen(self, port: int) -> None:
-        def choose(host: str, path: str) -> tuple[str, str, int] | None:
+        def choose(host: str, path: str) -> Backend | None:
             found: ServicePort | None = self.table.node_ports.get(port)
-            return None if found is None else found.key
+            return None if found is None else Backend(*found.key)
 
-        listener = Listener(self._host, port, choose, self.forwarder, self._limits)
+        listener = Listener(self._host, port, choose, self.forwarder, self.viewers, self._limits)
         try:
             await listener.start()
         except OSError as error:

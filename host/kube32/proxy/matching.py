@@ -1,26 +1,37 @@
 """Which Service a request is for: by Ingress rules, as Kubernetes matches them."""
 
+from typing import NamedTuple
+
 from kube32.proxy.table import PathRule, RouteTable
 
-Backend = tuple[str, str, int]
+
+class Backend(NamedTuple):
+    """A port of a Service. `topics` are those of the Ingress's own stream at the request's path."""
+
+    namespace: str
+    service: str
+    port: int
+    topics: frozenset[str] = frozenset()
 
 
 def match(table: RouteTable, host: str, path: str) -> Backend | None:
-    """Returns (namespace, service, port) for a Host header and a path, None if no rule matches.
+    """Returns the backend for a Host header and a path, None if no rule matches.
 
     Exact hosts come before wildcards, and wildcards before rules for any host. Exact paths come before prefixes, and
-    longer paths before shorter ones.
+    longer paths before shorter ones. A stream is served at each host of its Ingress, and comes before the paths of
+    that host.
     """
     name = host.lower() if host.startswith("[") else host.lower().partition(":")[0]
     fitting = [
-        (rank, rule)
+        ((rank, *_path_rank(rule, path)), rule)
         for rule in table.rules
-        if (rank := _host_rank(rule.host, name)) and path_fits(rule.path, rule.kind, path)
+        if (rank := _host_rank(rule.host, name))
+        and (path in rule.streams or path_fits(rule.path, rule.kind, path))
     ]
     if not fitting:
         return None
-    _, best = max(fitting, key=lambda found: (found[0], *_path_rank(found[1])))
-    return best.namespace, best.service, best.port
+    _, best = max(fitting, key=lambda found: found[0])
+    return Backend(best.namespace, best.service, best.port, best.streams.get(path, frozenset()))
 
 
 def _host_rank(wanted: str, host: str) -> int:
@@ -33,8 +44,10 @@ def _host_rank(wanted: str, host: str) -> int:
     return 3 if wanted == host else 0
 
 
-def _path_rank(rule: PathRule) -> tuple[int, bool]:
-    return len(rule.path), rule.kind == "Exact"
+def _path_rank(rule: PathRule, path: str) -> tuple[bool, int, bool]:
+    if not path_fits(rule.path, rule.kind, path):
+        return True, -1, False
+    return path in rule.streams, len(rule.path), rule.kind == "Exact"
 
 
 def path_fits(wanted: str, kind: str, path: str) -> bool:

@@ -1,5 +1,6 @@
 """How listeners reach pods: those of this node directly, others through the API server."""
 
+import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable, Mapping
 from dataclasses import dataclass, field
 from http import HTTPStatus
@@ -56,6 +57,8 @@ class PodAnswer:
     # Tells whoever makes the stream whom to ask for a way to the client, to write there itself; None if it cannot.
     borrow: Callable[[Lender], None] | None = None
     closes: bool = False
+    # Writes the body itself, after the head. It gets the client's transport, and whether the body is in chunks.
+    take_over: Callable[[asyncio.Transport, bool], Awaitable[None]] | None = None
 
     async def chunks(self) -> AsyncIterator[bytes]:
         """Yields the body as it arrives. Raises TransportError if it is cut off."""

@@ -1,6 +1,7 @@
 """Listeners: they take plain HTTP from clients, within limits, and pass it to pods, most often those of a Service."""
 
 from collections.abc import Awaitable, Callable, Mapping
+from dataclasses import replace
 from functools import partial
 from http import HTTPStatus
 from urllib.parse import urlsplit
@@ -14,10 +15,13 @@ from kube32.proxy.forward import Forwarder, NoAnswer
 from kube32.proxy.http.messages import Request
 from kube32.proxy.http.reader import too_busy
 from kube32.proxy.http.server import HttpServer
+from kube32.proxy.matching import Backend
 from kube32.proxy.pods import PodAnswer, PodRequest, failed
+from kube32.proxy.viewers import Feed, Viewers, refusal
 
 _FOR_PODS = [(name, name.lower()) for name in FOR_PODS]
-Choose = Callable[[str, str], tuple[str, str, int] | None]
+_WITHOUT_ROUTE = (HTTPStatus.NOT_FOUND, HTTPStatus.METHOD_NOT_ALLOWED)
+Choose = Callable[[str, str], Backend | None]
 Send = Callable[[PodRequest], Awaitable[PodAnswer]]
 
 
@@ -77,10 +81,13 @@ class HttpListener:
 class Listener(HttpListener):
     """In front of Services. `choose` returns the Service and its port for a Host header and a path."""
 
-    def __init__(self, host: str, port: int, choose: Choose, forwarder: Forwarder, limits: Limits) -> None:
+    def __init__(
+        self, host: str, port: int, choose: Choose, forwarder: Forwarder, viewers: Viewers, limits: Limits
+    ) -> None:
         super().__init__(host, port, limits)
         self._choose = choose
         self._forwarder = forwarder
+        self._viewers = viewers
 
     def _route(self, request: Request) -> Send:
         host, path = request.headers.get("host", ""), request.target.partition("?")[0]
@@ -88,10 +95,43 @@ class Listener(HttpListener):
         if backend is None:
             words = text.routes.no_rule(host=host[:253], path=path[:200])
             return always(failed(failure_in_words(HTTPStatus.NOT_FOUND, words)))
-        port = self._forwarder.table.find(*backend)
+        key = backend.namespace, backend.service, backend.port
+        port = self._forwarder.table.find(*key)
+        has_streams = backend.topics or (port and port.streams)
+        if has_streams and request.method == "GET" and (feed := self._feed(host, path)):
+            return partial(self._view, key, feed, partial(self._feed, host, path))
         if port and port.is_device and _is_cross_site_command(request):
             return always(failed(failure_in_words(HTTPStatus.FORBIDDEN, text.devices.cross_site())))
-        return partial(self._forward, *backend)
+        return partial(self._forward, *key)
+
+    def _feed(self, host: str, path: str) -> Feed | None:
+        """By the current route table. None if the path is no stream."""
+        table, backend = self._forwarder.table, self._choose(host, path)
+        if backend is None:
+            return None
+        port = table.find(backend.namespace, backend.service, backend.port)
+        topics = backend.topics or (port and port.streams.get(path))
+        if not topics:
+            return None
+        is_restricted = table.has_ingress_policy(backend.namespace)
+        return Feed(backend.namespace, topics, (table.ingress_policies or ()) if is_restricted else ())
+
+    async def _view(
+        self,
+        key: tuple[str, str, int],
+        feed: Feed,
+        current_feed: Callable[[], Feed | None],
+        request: PodRequest,
+    ) -> PodAnswer:
+        """Ingress rules admit a viewer if they let its request reach a pod."""
+        if feed.policies:
+            answer = await self._forward(*key, replace(request, method="HEAD"))
+            await answer.close()
+            if answer.status >= HTTPStatus.BAD_REQUEST and answer.status not in _WITHOUT_ROUTE:
+                return refusal(answer.status, text.streams.denied())
+            if current_feed() != feed:
+                return failed(pod_failure("not_here"))
+        return self._viewers.open(feed, current_feed)
 
     async def _forward(self, namespace: str, service: str, port: int, request: PodRequest) -> PodAnswer:
         try:

@@ -5,12 +5,14 @@ listeners work after a restart, even without a control plane.
 """
 
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Any
 
 import orjson
 
+from kube32.model import event_streams
+from kube32.model.event_streams import Streams
 from kube32.model.label_selectors import selects
 from kube32.model.objects import Obj, namespace_of
 
@@ -47,6 +49,7 @@ class ServicePort:
     sticky: bool = False
     address: str = ""
     is_device: bool = False
+    streams: Streams = field(default_factory=dict, hash=False)
 
     @property
     def key(self) -> tuple[str, str, int]:
@@ -56,7 +59,10 @@ class ServicePort:
 
 @dataclass(frozen=True, slots=True)
 class PathRule:
-    """A rule of an Ingress. `host` "" is any host; `kind` is Exact, Prefix or ImplementationSpecific."""
+    """A rule of an Ingress. `host` "" is any host; `kind` is Exact, Prefix or ImplementationSpecific.
+
+    `streams` are those of its Ingress.
+    """
 
     host: str
     path: str
@@ -64,6 +70,7 @@ class PathRule:
     namespace: str
     service: str
     port: int
+    streams: Streams = field(default_factory=dict, hash=False)
 
 
 @dataclass(frozen=True)
@@ -147,6 +154,7 @@ def _ports(service: Obj) -> Iterator[ServicePort]:
             bool(service.get("sticky")),
             _text(service.get("address", "")),
             service.get("device") is True,
+            event_streams.parse(_text(service.get("streams", ""))),
         )
 
 
@@ -156,6 +164,7 @@ def _ingress_policy(row: Obj) -> Obj:
 
 def _rules(ingress: Obj) -> Iterator[PathRule]:
     namespace = _text(ingress["namespace"])
+    streams = event_streams.parse(_text(ingress.get("streams", "")))
     for row in ingress["rules"]:
         port = row["port"]
         yield PathRule(
@@ -165,6 +174,7 @@ def _rules(ingress: Obj) -> Iterator[PathRule]:
             namespace,
             _text(row["service"]),
             _port(port) if port else 0,
+            streams,
         )
 
 

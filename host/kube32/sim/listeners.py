@@ -1,7 +1,9 @@
 """The listeners of a simulated node: NodePorts on its address, and the Ingress where --ingress says."""
 
+from functools import partial
 from http import HTTPStatus
 
+from kube32.client.api import ApiClient
 from kube32.client.transport import Transport
 from kube32.console.errors import UserError
 from kube32.contract import NAMES, Limits, text
@@ -10,6 +12,7 @@ from kube32.kubelet.calls.calls import NotDelivered as Refused
 from kube32.kubelet.endpoints.local_calls import LocalCalls
 from kube32.kubelet.kubelet import Kubelet
 from kube32.kubelet.node.status import NodeOptions
+from kube32.kubelet.state.publisher import announce_viewers
 from kube32.net.outside_tls import is_board
 from kube32.net.pod_failures import failure_in_words, is_known, pod_failure
 from kube32.proxy.calls import ServiceCalls, service_links
@@ -87,10 +90,12 @@ def make_listeners(
         limits=limits,
         file=seat.directory / "routes.json",
         host=options.bind,
+        announce_viewers=partial(announce_viewers, ApiClient(transport)),
         ingress=(options.ingress or anywhere) if seat.first else None,
     )
     room = listeners.forwarder.room
     kubelet.take_routes = listeners.replace
+    kubelet.registry.show = listeners.viewers.send
     kubelet.has_local_events = lambda: listeners.table.local_events
     kubelet.lacks_broker = lambda: listeners.table.lacks_broker
     kubelet.count_held = lambda: (room.waiting, room.total)

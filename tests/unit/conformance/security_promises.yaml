@@ -76,7 +76,7 @@ Threat model:
       - tests/e2e/cli/test_life_cycle.py::test_a_cluster_lives_in_the_background
       - tests/e2e/security/test_listeners.py
   They serve only what an Ingress or a Service opens, and ingress rules apply:
-    scenarios: [ingress/rules, reach/clients, reach/host-ports]
+    scenarios: [ingress/rules, reach/clients, reach/host-ports, streams/events, streams/policies]
   The URL is in no command line:
     tests:
       - tests/e2e/cli/test_ui.py::test_the_browser_gets_a_private_file_instead_of_the_token

@@ -33,6 +33,7 @@ SHOWN = {
         "storage_file_bytes",
         "ingress_connections",
         "ingress_body_bytes",
+        "node_viewers",
     ),
     "Pod": (
         "pod_memory_default_max_bytes",

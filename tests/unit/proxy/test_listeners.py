@@ -47,7 +47,11 @@ class World:
     def __init__(self, folder: Path, limits: Limits) -> None:
         self.local, self.remote = FakePods(), FakePods()
         self.folder = folder
+        self.announced: list[str] = []
         self.listeners = self.make(limits)
+
+    async def announce(self, namespace: str) -> None:
+        self.announced.append(namespace)
 
     def make(self, limits: Limits = QUICK) -> Listeners:
         return Listeners(
@@ -57,6 +61,7 @@ class World:
             limits=limits,
             file=self.folder / "routes.json",
             host="127.0.0.1",
+            announce_viewers=self.announce,
             ingress=("127.0.0.1", 0),
         )
 

@@ -59,6 +59,8 @@ class Exchange final : public BodySource {
         gone_ = true;
         stream_.hang_up();
     }
+    // Closing the connection will discard what the client has not received.
+    void reset_on_close() { stream_.reset_on_close(); }
     bool keeps() const { return keeps_ && ended_ && !gone_; }
 
   private:
@@ -90,6 +92,8 @@ class Handler {
     // Whether nothing is to be done for the request any more once its client has gone: then `handle` is
     // dropped.
     virtual bool ends_with_client(const RequestHead &) const { return false; }
+    // The connections that have a limit of their own, so that the server does not count them.
+    virtual size_t uncounted() const { return 0; }
     // Answers a request whose head is malformed or too large.
     virtual async::Task<void> refuse_malformed(Exchange &exchange, uint32_t status);
 };

@@ -8,11 +8,13 @@ namespace kube32::proxy {
 struct Backend {
     std::string space;
     std::string service;
-    uint16_t port = 0; // 0: the Service has no such port
+    uint16_t port = 0;   // 0: the Service has no such port
+    std::string streams; // the annotation of the Ingress, if that has the path
 };
 
 // Nothing if no rule fits the Host header and the path. Exact hosts come before wildcards, and those before
-// rules for any host; exact paths before prefixes, and longer ones before shorter ones.
+// rules for any host; exact paths before prefixes, and longer ones before shorter ones. A stream is served at
+// each host of its Ingress, and comes before the paths of that host.
 std::optional<Backend> match(const RouteTable &table, std::string_view host, std::string_view path);
 
 } // namespace kube32::proxy

@@ -3,6 +3,7 @@
 
 #include "kube32/net/server.hpp"
 #include "kube32/proxy/forwarder.hpp"
+#include "kube32/proxy/viewers.hpp"
 
 #include <functional>
 
@@ -18,7 +19,8 @@ class PodPort;
 class Listeners {
   public:
     // Listens on `host`.
-    Listeners(async::Loop &loop, std::string host, Forwarder &forwarder, const RouteTable &table);
+    Listeners(async::Loop &loop, std::string host, Forwarder &forwarder, const RouteTable &table,
+              Viewers &viewers);
     ~Listeners();
 
     // Listens for requests that Ingress rules lead to Services.
@@ -45,6 +47,7 @@ class Listeners {
     const std::string host_;
     Forwarder &forwarder_;
     const RouteTable &table_;
+    Viewers &viewers_;
     std::map<uint16_t, std::unique_ptr<NodePort>> open_;
     std::unique_ptr<Ingress> ingress_;
     std::unique_ptr<PodPort> pod_port_;

@@ -56,6 +56,7 @@ struct PodAnswer {
     int64_t length = -1;        // of the body, where it is known
     std::unique_ptr<Body> body; // nothing: there is none
     std::string cause;          // of what is no answer
+    uint32_t stall_ms = 0;      // for which a client may take nothing; 0: stream_write_stall_ms
 
     bool is_answered() const { return fate == Fate::answered; }
 };

@@ -27,6 +27,7 @@ struct ServicePort {
     bool is_sticky = false; // a client's requests all go to the same pod, while there is that pod
     std::vector<Endpoint> endpoints;
     bool is_device = false; // the Service selects the drivers of Devices
+    std::string streams;    // the annotation kube32.io/event-stream
 
     bool is_pod() const { return port == 0; }
 };

@@ -2,9 +2,11 @@
 #include "checks.hpp"
 
 #include "kube32/api/formats/releases.hpp"
+#include "kube32/formats/event_streams.hpp"
 #include "kube32/formats/quantity.hpp"
 #include "kube32/formats/times.hpp"
 #include "kube32/generated/abi.hpp"
+#include "kube32/generated/messages_streams.hpp"
 #include "kube32/hardware/requests.hpp"
 #include "kube32/json/packed.hpp"
 
@@ -102,6 +104,15 @@ void check_annotations(const Cursor &annotations) {
     }
     if (const Cursor checkpoint = annotations.entry(names::ann_restore_from); checkpoint.exists()) {
         checkpoint.check(syntax::subdomain, checkpoint->str());
+    }
+}
+
+// A stored value may be invalid, because it once had no effect.
+void check_event_stream(const Cursor &object, const Value &old) {
+    const Cursor field = object["metadata.annotations"].entry(names::ann_event_stream);
+    if (*field != annotation(old, names::ann_event_stream) && !event_streams::is_valid(field->str())) {
+        field.invalid(say(text::streams::form, uint64_t(limits::event_stream_annotation_bytes),
+                          uint64_t(limits::pod_topic_bytes)));
     }
 }
 

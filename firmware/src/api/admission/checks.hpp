@@ -54,6 +54,8 @@ void check_containers(const Cursor &pod);
 void check_probes(const Cursor &container);
 // A port's number or name.
 void check_port_reference(const Cursor &port);
+// The annotation kube32.io/event-stream of an Ingress or a Service.
+void check_event_stream(const Cursor &object, const Value &old);
 void check_volumes(const Cursor &pod);
 // The fieldRef and resourceFieldRef of an environment variable or a file.
 void check_downward_source(const Cursor &source, WordList field_paths);

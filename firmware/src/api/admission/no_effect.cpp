@@ -28,6 +28,7 @@ class IdleFinder {
     void check_annotations(const Value &carrier);
 
     const Value &known_;
+    const bool has_streams_;
     bool may_listen_ = false; // the container that is being checked has the capability SOCKETS
 };
 
@@ -92,6 +93,10 @@ void IdleFinder::check_annotations(const Value &carrier) {
         if (!before_first(name, '/').ends_with("kube32.io") || is_pin(name)) {
             continue;
         }
+        if (name == names::ann_event_stream && has_streams_ &&
+            !contains(member.str(), names::telemetry_topic)) {
+            continue;
+        }
         if (const Value why = idle_reason(member)) {
             warn(say(text::warnings::annotation_idle, name, why));
         } else if (!admission::known_annotations.has(name)) {
@@ -137,7 +142,8 @@ bool uses_boot_driven_pin(const Value &spec) {
     return is_used;
 }
 
-IdleFinder::IdleFinder(const Resource &resource, const Value &object, const Value &known) : known_(known) {
+IdleFinder::IdleFinder(const Resource &resource, const Value &object, const Value &known)
+    : known_(known), has_streams_(resource.id == Kind::Ingress || resource.id == Kind::Service) {
     Problems unused;
     check_fields(shape_of(resource), Cursor(unused, object));
     const Value &pod_template = object.at("spec.template");

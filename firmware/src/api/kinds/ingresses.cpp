@@ -98,6 +98,7 @@ void check_ingress(const Cursor &ingress, const Value &old) {
     if (!old && *class_name && annotation(*ingress, class_annotation)) {
         ingress["metadata.annotations"].entry(class_annotation).invalid(validation::ingress_class_both);
     }
+    check_event_stream(ingress, old);
 }
 
 void check_ingress_class(const Cursor &object, const Value &old) {

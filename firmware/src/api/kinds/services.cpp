@@ -142,6 +142,7 @@ void check_service(const Cursor &service, const Value &old) {
         was && has_cluster_ip(*spec) && was != spec->at("clusterIP")) {
         spec["clusterIPs"].entry("0").invalid(spec->at("clusterIPs"), validation::cluster_ip_fixed);
     }
+    check_event_stream(service, old);
 }
 
 } // namespace

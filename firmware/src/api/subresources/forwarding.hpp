@@ -35,6 +35,7 @@ class Forwarding final : public Component {
     size_t followed_logs = 0; // on other nodes
     Value turns;              // the number of the next pod, by the Service's key
     Value listeners;          // the pods that may receive events, by namespace; cleared when a pod changes
+    Value viewed;             // [namespace, node, topics, expiry in ms] of the nodes that have viewers
 
   private:
     Cluster &cluster_;

@@ -6,6 +6,7 @@
 
 #include "kube32/api/device_reports.hpp"
 #include "kube32/api/formats/needs.hpp"
+#include "kube32/formats/event_streams.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/names.hpp"
 #include "kube32/wasm/grants.hpp"
@@ -88,6 +89,24 @@ Failure check_topic(std::string_view topic) {
     return is_valid ? Failure() : bad_request(say(text::answers::topic_invalid, most_bytes));
 }
 
+// For a while, the node gets the topics that the streams of the namespace name now.
+void note_viewers(Cluster &cluster, std::string_view ns, std::string_view node) {
+    std::string topics;
+    for (const Kind kind : {Kind::Service, Kind::Ingress}) {
+        for (const Value &object : cluster.list(kind, ns)) {
+            topics += event_streams::topics_at(annotation(object, names::ann_event_stream).str(), "");
+        }
+    }
+    const uint64_t now_ms = cluster.loop.now_ms();
+    Value kept = make_json("[[$,$,$,$]]", ns, node, topics, now_ms + limits::viewer_lease_ms);
+    for (const Value &row : cluster.forwarding->viewed) {
+        if (row.item(3).integer() > int64_t(now_ms) && (row.item(0) != ns || row.item(1) != node)) {
+            kept.push(row);
+        }
+    }
+    cluster.forwarding->viewed = std::move(kept);
+}
+
 class Publication {
   public:
     explicit Publication(Call &call) : call_(call), only_(call.q("pod")) {}
@@ -99,6 +118,10 @@ class Publication {
         // With ?local=,A,B, a node says that it has served its channels and the pods A and B; with * all its
         // pods.
         const std::string_view local = only_.empty() ? call_.q("local") : "", origin = call_.user.node();
+        if (!origin.empty() && !call_.q("viewers").empty()) {
+            note_viewers(cluster, call_.ns, origin);
+            return {};
+        }
         // A pod may have migrated since. On the nodes `by_pod`, the remaining subscribers get the event one
         // by one.
         Value pods, by_pod = local.empty() ? Value() : make_json("[$]", origin);
@@ -112,6 +135,14 @@ class Publication {
                 push_unique(by_pod, node);
             } else {
                 pods.push(make_json("[$,$,$]", node, name, is_subscribed));
+            }
+        }
+        for (const Value &row : cluster.forwarding->viewed) {
+            const bool is_served = !only_.empty() || (!local.empty() && row.item(1) == origin);
+            if (!is_served && row.item(0) == call_.ns &&
+                row.item(3).integer() > int64_t(cluster.loop.now_ms()) &&
+                event_streams::has_topic(row.item(2).str(), call_.name)) {
+                pods.push(make_json("[$,$,$]", row.item(1), names::viewers_pod, true));
             }
         }
         if (!cluster.get(Kind::Namespace, call_.ns)) {

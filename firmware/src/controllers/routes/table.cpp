@@ -186,9 +186,10 @@ class RouteWriter {
         if (is_closed_ && !is_device && !spec["selector"].has(names::label_rules)) {
             return;
         }
-        write_item(make_json("{address:?,device:?,name:$,namespace:$,ports:[]}",
+        write_item(make_json("{address:?,device:?,name:$,namespace:$,streams:?,ports:[]}",
                              spec.is("clusterIP", "None") ? Value::none() : spec["clusterIP"], is_device,
-                             name_of(service), namespace_of(service)),
+                             name_of(service), namespace_of(service),
+                             annotation(service, names::ann_event_stream)),
                    2);
         const std::vector<PodFacts> pods = pods_of_service(cluster_, service);
         for (const Value &port : spec["ports"]) {
@@ -238,7 +239,11 @@ class RouteWriter {
 
     void write_ingress(const Value &ingress) {
         const Value &fallback = ingress.at("spec.defaultBackend");
-        write_item(make_json("{name:$,namespace:$,rules:[]}", name_of(ingress), namespace_of(ingress)), 2);
+        const Value &streams =
+            unenforced(Kind::Ingress, ingress) ? Value::none() : annotation(ingress, names::ann_event_stream);
+        write_item(make_json("{name:$,namespace:$,streams:?,rules:[]}", name_of(ingress),
+                             namespace_of(ingress), streams),
+                   2);
         if (fallback) {
             write_rule(ingress, Value::none(), Value::none(), fallback);
         }

@@ -6,11 +6,12 @@ from typing import Any
 
 from kube32.api.admission import names
 from kube32.api.admission.problems import Problems
-from kube32.contract import ABI, NAMES, text
+from kube32.contract import ABI, CONSTANTS, NAMES, text
 from kube32.formats.duration import parse_ms
+from kube32.model import event_streams
 from kube32.model.call_rules import budget_ms, interval_ms, size_between
 from kube32.model.hardware.requests import request_of
-from kube32.model.objects import Obj, metadata_of, spec_of
+from kube32.model.objects import Obj, annotation, metadata_of, spec_of
 from kube32.model.releases import release_of
 from kube32.model.topics import topics_of
 
@@ -62,6 +63,17 @@ def check_annotations(annotations: dict[str, Any], problems: Problems) -> None:
     restore = annotations.get(NAMES.ann_restore_from)
     if restore is not None:
         problems.invalids(annotation_path(NAMES.ann_restore_from), restore, names.subdomain(restore))
+
+
+def check_event_stream(old: Obj, new: Obj, problems: Problems) -> None:
+    """Checks the streams of an Ingress or a Service. A stored value may be invalid, because it once had no effect."""
+    name = NAMES.ann_event_stream
+    value = annotation(new, name)
+    if value and value != annotation(old, name) and not event_streams.is_valid(value):
+        limit, topic_limit = CONSTANTS.event_stream_annotation_bytes, _ABI["topic_bytes"]
+        problems.invalid(
+            annotation_path(name), value, text.streams.form(limit=limit, topic_limit=topic_limit)
+        )
 
 
 def check_bus_settings(old: Obj, new: Obj, problems: Problems) -> None:

@@ -44,6 +44,9 @@ def warnings(resource: Resource, obj: Obj) -> list[str]:
         for name, value in annotations.items():
             if not name.partition("/")[0].endswith("kube32.io") or is_pin(name):
                 continue
+            is_stream = name == NAMES.ann_event_stream and resource.kind in ("Ingress", "Service")
+            if is_stream and NAMES.telemetry_topic not in value:
+                continue
             if why := _idle_annotation(name, value):
                 found.append(text.warnings.annotation_idle(name=name, why=why))
             elif name not in KNOWN_ANNOTATIONS:

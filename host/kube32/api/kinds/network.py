@@ -3,6 +3,7 @@
 import ipaddress
 
 from kube32.api.admission import names
+from kube32.api.admission.annotations import check_event_stream
 from kube32.api.admission.fields import fill
 from kube32.api.admission.meta import check_labels
 from kube32.api.admission.problems import Problems
@@ -326,8 +327,12 @@ class ServiceStrategy(Strategy):
     def check(self, obj: Obj, problems: Problems) -> None:
         _check_service(obj, problems)
 
+    def check_create(self, obj: Obj, problems: Problems) -> None:
+        check_event_stream({}, obj, problems)
+
     def check_update(self, old: Obj, new: Obj, problems: Problems) -> None:
         _check_service_update(old, new, problems)
+        check_event_stream(old, new, problems)
 
     def allocate(self, obj: Obj, old: Obj | None = None) -> None:
         addresses.allocate(self.store, self.limits, obj, old)
@@ -347,6 +352,10 @@ class IngressStrategy(Strategy):
 
     def check_create(self, obj: Obj, problems: Problems) -> None:
         _check_new_ingress(obj, problems)
+        check_event_stream({}, obj, problems)
+
+    def check_update(self, old: Obj, new: Obj, problems: Problems) -> None:
+        check_event_stream(old, new, problems)
 
 
 class IngressClassStrategy(Strategy):

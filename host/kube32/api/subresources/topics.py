@@ -29,25 +29,30 @@ async def handle(cluster: Cluster, request: Request, info: RequestInfo) -> Respo
 
     With ?pod=NAME the event goes to that pod only. A 504 then means that the pod may or may not have got it. A
     publisher that retries only after 0 delivers the event at most once. With ?local=,A,B, a node says that it has
-    served its channels and the pods A and B itself; with ?local=* all its pods.
+    served its channels and the pods A and B itself; with ?local=* all its pods. With ?viewers=1, a node publishes
+    nothing, but asks for the topics of the namespace's event streams.
     """
     limits = cluster.limits
     topic = check_topic(info.name, limits)
+    user = request.user
+    assert user is not None
+    origin = node_of(user) or ""
+    if origin and request.q("viewers"):
+        cluster._viewed.announce(info.namespace, origin)
+        return Response(200, orjson.dumps({"delivered": 0}))
     if cluster.store.get(resource_of("Namespace").object_key("", info.namespace)) is None:
         raise not_found(resource_of("Namespace"), info.namespace)
     only = request.q("pod")
     payload = await _payload(request, limits)
-    user = request.user
-    assert user is not None
-    if cluster.mqtt and not only:
-        origin = node_of(user) or "", request.q("publisher")
-        if cluster.mqtt.takes(info.namespace, topic, payload, *origin):
-            return Response(200, orjson.dumps({"delivered": 0}))
+    publisher = request.q("publisher")
+    if cluster.mqtt and not only and cluster.mqtt.takes(info.namespace, topic, payload, origin, publisher):
+        return Response(200, orjson.dumps({"delivered": 0}))
     if only:
         targets = [(_node_of_pod(cluster.store, info.namespace, only), only)]
     else:
         hearers = cluster._subscribers.of(info.namespace, topic)
-        targets = _targets(cluster.store, hearers, topic, node_of(user) or "", request.q("local"))
+        viewing = cluster._viewed.nodes(info.namespace, topic)
+        targets = _targets(cluster.store, hearers, viewing, topic, origin, request.q("local"))
     if topic.startswith(NAMES.device_topic_prefix):
         cluster.device_event(info.namespace, topic.removeprefix(NAMES.device_topic_prefix), payload)
     path = f"/events/{quote(info.namespace, safe='')}/{quote(topic, safe='')}"
@@ -81,12 +86,12 @@ async def _payload(request: Request, limits: Limits) -> bytes:
 
 
 def _targets(
-    store: Store, hearers: list[dict[str, Any]], topic: str, origin: str, local: str
+    store: Store, hearers: list[dict[str, Any]], viewing: list[str], topic: str, origin: str, local: str
 ) -> list[tuple[str, str]]:
     """Returns ready nodes, each with "" for all its pods or with the name of one.
 
     A pod may have migrated to or from the node `origin` since that served the pods in `local`. On the nodes
-    that this concerns, the remaining subscribers get the event one by one.
+    that this concerns, the remaining subscribers get the event one by one. `viewing` are the nodes with viewers.
     """
     pods = [(node, pod) for pod in hearers if (node := _live_node(pod))]
     served = {name_of(pod) for node, pod in pods if node == origin} if local == "*" else set(local.split(","))
@@ -97,6 +102,9 @@ def _targets(
             targets[node, ""] = None
         elif name_of(pod) not in served and topic in topics_of(pod["metadata"].get("annotations") or {}):
             targets[node, name_of(pod)] = None
+    for node in viewing:
+        if not (local and node == origin):
+            targets[node, NAMES.viewers_pod if node in by_pod else ""] = None
     return [target for target in targets if is_ready(store, target[0])]
 
 

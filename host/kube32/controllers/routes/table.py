@@ -65,10 +65,7 @@ def make(cluster: Cluster) -> bytes:
         "deviceRoutes": True,
         "localEvents": True,
         "services": routes,
-        "ingresses": [
-            {"namespace": namespace_of(i), "name": name_of(i), "rules": _guarded_rules(i, known)}
-            for i in served(cluster.ingresses, cluster.classes)
-        ],
+        "ingresses": [_ingress(each, known) for each in served(cluster.ingresses, cluster.classes)],
     }
     if cluster.lacks_broker:
         found["noBroker"] = True
@@ -229,6 +226,8 @@ def _service(service: Obj, slices: list[Obj], late: _Late) -> Obj:
         row["sticky"] = True
     if {NAMES.label_device, NAMES.label_driver} & (spec_of(service).get("selector") or {}).keys():
         row["device"] = True
+    if streams := annotation(service, NAMES.ann_event_stream):
+        row["streams"] = streams
     return row
 
 
@@ -242,6 +241,18 @@ def _selects(service: Obj, pod: Obj) -> bool:
     if not selector or namespace_of(service) != namespace_of(pod):
         return False
     return all(labels.get(name) == value for name, value in selector.items())
+
+
+def _ingress(ingress: Obj, services: dict[Key, Obj]) -> Obj:
+    row = {
+        "namespace": namespace_of(ingress),
+        "name": name_of(ingress),
+        "rules": _guarded_rules(ingress, services),
+    }
+    streams = annotation(ingress, NAMES.ann_event_stream)
+    if streams and not unenforced("Ingress", ingress):
+        row["streams"] = streams
+    return row
 
 
 def _guarded_rules(ingress: Obj, services: dict[Key, Obj]) -> list[Obj]:

@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Collection
 
-from kube32.contract import text
+from kube32.contract import NAMES, text
 from kube32.formats.k32s import HeldEvent
 from kube32.kubelet.pods.container import Container
 from kube32.kubelet.pods.worker import PodWorker
@@ -23,6 +23,8 @@ class Registry:
         self._receivers: dict[tuple[str, str], int] = {}
         # Takes what was published on a topic into the node's channel of that name.
         self.feed: Callable[[str, str, bytes], object] = lambda *_: None
+        # Passes it to the viewers of the node's event streams.
+        self.show: Callable[[str, str, bytes], object] = lambda *_: None
         # Whether the control plane has listed the node's pods, and whether pods were started before that.
         self.is_listed = self.has_resumed = False
 
@@ -86,6 +88,8 @@ class Registry:
     def deliver(self, namespace: str, topic: str, payload: bytes, pod: str = "") -> int:
         """Delivers an event to the subscribed pods of the namespace, or to one pod; returns how many took it."""
         event = HeldEvent(topic, payload)
+        if pod in ("", NAMES.viewers_pod):
+            self.show(namespace, topic, payload)
         if pod:
             worker = self.worker(namespace, pod)
             return 0 if worker is None else int(worker.deliver(event, passed_on=True))
@@ -101,6 +105,7 @@ class Registry:
         Returns their names, also of those that could not take it.
         """
         self.feed(namespace, topic, payload)
+        self.show(namespace, topic, payload)
         names = []
         for (space, name), worker in self._by_key.items():
             if (

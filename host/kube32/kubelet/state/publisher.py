@@ -69,7 +69,7 @@ async def post_event(
     `publisher` is the uid of the pod whose grant the control plane checks for an MQTT topic. `local` names the
     subscribers that the node has served itself.
     """
-    path = f"/apis/kube32.io/v1/namespaces/{quote(namespace, safe='')}/topics/{quote(topic, safe='')}"
+    path = _path_of(namespace, topic)
     query = {"pod": pod} if pod else None
     if publisher and topic.startswith(MQTT["pod_prefix"]):
         query = {"publisher": publisher}
@@ -80,6 +80,18 @@ async def post_event(
     async with response:
         await client.check(response)
         return _delivered(await response.read())
+
+
+async def announce_viewers(client: ApiClient, namespace: str) -> None:
+    """Asks the control plane to send this node the topics of the namespace's event streams for a while."""
+    path = _path_of(namespace, NAMES.presence_topic)
+    async with await client.raw("POST", path, query={"viewers": "1"}, headers=_OCTETS, body=b"") as response:
+        await client.check(response)
+        await response.read()
+
+
+def _path_of(namespace: str, topic: str) -> str:
+    return f"/apis/kube32.io/v1/namespaces/{quote(namespace, safe='')}/topics/{quote(topic, safe='')}"
 
 
 def _delivered(body: bytes) -> int:

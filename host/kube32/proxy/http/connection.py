@@ -227,6 +227,9 @@ class Connection(asyncio.Protocol):
         try:
             if self._lost:
                 return False
+            if answer.take_over is not None:
+                await self._hand_over(request, answer)
+                return False
             if answer.stream is not None:
                 return await self._stream(request, answer, keeps)
             await self._write(request, answer, keeps)
@@ -236,6 +239,17 @@ class Connection(asyncio.Protocol):
             if self._shortcut is not None:  # nobody writes there now
                 self._shortcut.close()
                 self._shortcut = None
+
+    async def _hand_over(self, request: Request, answer: PodAnswer) -> None:
+        """Meanwhile the connection does not count for the listener's limit, and its new owner watches for a stall."""
+        assert answer.take_over is not None
+        self._connections.pop(self, None)
+        self._transport.write(head(request, answer.status, answer.headers, None, closes=True))
+        await answer.take_over(self._transport, request.chunks)
+        if request.chunks and not self._transport.is_closing():
+            self._transport.write(b"0\r\n\r\n")
+        self._transport.close()
+        self._loop.call_later(_LINGER_S, self._transport.abort)  # if the client does not take the rest
 
     async def _lend(self) -> Callable[[bytes | memoryview], bytes] | None:
         """A way to the client for the thread that makes the body, if the client has taken all that came before."""
@@ -300,7 +314,7 @@ class Connection(asyncio.Protocol):
 
     def _end(self) -> None:
         """Closes after the answer. A client that still sends would lose that, so it is heard out for a while."""
-        if self._lost:
+        if self._lost or self._transport.is_closing():
             return
         self._forget()
         if not self._transport.can_write_eof():
