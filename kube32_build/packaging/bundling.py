@@ -12,6 +12,7 @@ from setuptools.command.build_py import build_py
 PATTERNS = (
     *("boards/*.yaml", "boards/*.csv", "partitions.csv", "firmware/**/*"),
     *("examples/*/*.wasm", "examples/*/*.yaml", "examples/*/README.md"),
+    *("examples/live-chart/main.py", "examples/live-chart/index.html"),
     *("python-runtime/*", "repository.txt"),  # added by release.py
 )
 

@@ -170,7 +170,8 @@ def warn_of_unknown_devices(plan: Plan, *, is_complete: bool = False) -> None:
             else:
                 problem = str(unknown("Device", name, names))
             if problem:
-                plan.findings.add(places.get(name, Place()).warning(f"the program: {problem}"))
+                place = places.get(name) or places.get(NAMES.device_topic_prefix + name, Place())
+                plan.findings.add(place.warning(f"the program: {problem}"))
 
 
 def _first_mentions(files: tuple[Path, ...]) -> dict[str, Place]:

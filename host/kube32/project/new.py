@@ -7,7 +7,14 @@ from kube32.console.errors import UserError
 from kube32.contract import ABI, NAMES, paths
 from kube32.project import editors
 from kube32.project.files import MANIFEST, PYTHON_MAIN
-from kube32.project.source import DEVICE_TEMPLATES, EMPTY_TEMPLATE, LANGUAGE_NAMES, PYTHON, TEMPLATES
+from kube32.project.source import (
+    DEVICE_TEMPLATES,
+    EMPTY_TEMPLATE,
+    LANGUAGE_NAMES,
+    PYTHON,
+    PYTHON_TEMPLATES,
+    TEMPLATES,
+)
 from kube32.sdk.languages import LANGUAGES
 from kube32.sdk.rendering import C_HELPERS, bindings, project_file
 
@@ -43,13 +50,18 @@ _NEAREST = {
 def new_project(folder: Path, language: str, template: str = "http") -> None:
     """Writes a project into `folder`, which is made if it is missing. Raises UserError.
 
-    One of DEVICE_TEMPLATES takes the `language` "".
+    One of DEVICE_TEMPLATES takes the `language` "", and one of PYTHON_TEMPLATES also that.
     """
-    if template not in (known := (*TEMPLATES, *DEVICE_TEMPLATES, EMPTY_TEMPLATE)):
+    if template not in (known := (*TEMPLATES, *PYTHON_TEMPLATES, *DEVICE_TEMPLATES, EMPTY_TEMPLATE)):
         raise UserError(f'--template "{template}": the templates are {", ".join(known)}')
     if template in (*DEVICE_TEMPLATES, EMPTY_TEMPLATE):
         if language:
             raise UserError(f"the template {template} has no source code: omit --lang")
+        _write(folder, _example(template) | editors.files(has_python=True))
+        return
+    if template in PYTHON_TEMPLATES:
+        if language not in ("", PYTHON):
+            raise UserError(f"the template {template} is in Python: omit --lang")
         _write(folder, _example(template) | editors.files(has_python=True))
         return
     if not language:
@@ -99,7 +111,7 @@ def _example(name: str) -> dict[str, str]:
         }
         return files | {".gitignore": f"/build/\n{_SECRETS}"}
     source = paths.ROOT / "examples" / name
-    sources = (*source.glob("*.yaml"), source / "README.md")
+    sources = [file for pattern in ("*.yaml", "*.py", "*.html", "README.md") for file in source.glob(pattern)]
     return {file.name: file.read_text(encoding="utf-8") for file in sources} | {
         ".gitignore": f"/build/\n{_SECRETS}"
     }

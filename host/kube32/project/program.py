@@ -163,7 +163,8 @@ def use_default_objects(program: Program, name: str) -> None:
         program.main["metadata"]["annotations"] = {DEFAULT_NAME: ANY_FOLDER}
     if zone:
         program.main["metadata"].setdefault("annotations", {})[NAMES.ann_timezone] = zone
-    if http_port or "kube32.route" in program.script.program.needs.names:
+    needs = program.script.program.needs
+    if http_port or needs.streams or "kube32.route" in needs.names:
         program.objects.append(_service(name))
     fill(program)
 

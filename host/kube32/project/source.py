@@ -27,6 +27,8 @@ TEMPLATES = {
 
 DEVICE_TEMPLATES = ("garage-door", "sprinkler", "energy-meter", "plant-sensor", "oled-thermometer")
 """The projects without source code, by their folders in examples/."""
+PYTHON_TEMPLATES = ("live-chart",)
+"""The projects in examples/ with Devices and a Python program."""
 EMPTY_TEMPLATE = "empty"
 
 

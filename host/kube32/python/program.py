@@ -20,6 +20,7 @@ from kube32.python.analysis import (
     headers,
     mistakes,
     socket_imports,
+    streams,
     undefined,
     variables,
 )
@@ -359,7 +360,7 @@ def _compacted(whole: Program, references: dict[str, References], trees: list[as
 
 
 def _misuses_of_kube32(trees: dict[Path, ast.Module]) -> list[Finding]:
-    checks = (mistakes.unknown_names, mistakes.routes_without_request)
+    checks = (mistakes.unknown_names, mistakes.routes_without_request, streams.endless_routes)
     return [message for file, tree in trees.items() for check in checks for message in check(file, tree)]
 
 

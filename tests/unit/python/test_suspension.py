@@ -171,7 +171,7 @@ def test_a_response_that_is_cut_off_closes_its_generator_and_is_no_failure():
         @route("/")
         def rows(request):
             try:
-                while True:
+                for _ in range(10**6):
                     yield "row"
             finally:
                 print("closed")

@@ -14,7 +14,7 @@ from kube32.model.devices import variable_name
 from kube32.model.footprint import memory_limit, reserved_bytes
 from kube32.model.hardware.requests import Request, request_of
 from kube32.model.needs import config_names, volume_claims
-from kube32.model.objects import Obj, containers, metadata_of, name_of, spec_of
+from kube32.model.objects import Obj, annotation, containers, metadata_of, name_of, spec_of
 from kube32.model.sockets import has_sockets, host_ports, requested
 from kube32.model.topics import topics_of
 
@@ -156,6 +156,7 @@ def of_object(obj: Obj, pods: Collection[Obj]) -> Iterator[Need]:
     if kind in ("Secret", "ConfigMap") and any(name_of(obj) in config_names(pod, kind) for pod in pods):
         yield Need(resources.CONFIG_BYTES, size)
     yield Need(resources.NODE_PORTS, node_ports_of(obj))
+    yield Need(resources.VIEWERS, bool(annotation(obj, NAMES.ann_event_stream)))
 
 
 def node_ports_of(obj: Obj) -> int:

@@ -20,6 +20,7 @@ _POD_SETTINGS_BYTES = 6 << 10
 _WITHOUT_PSRAM: Offers = {
     resources.CONFIG_BYTES: CONSTANTS.board_config_bytes,
     resources.POD_SETTINGS: _POD_SETTINGS_BYTES,
+    resources.VIEWERS: limits_for("board").node_viewers,
     resources.OBJECT_HEAP: limits_for("board").node_object_bytes,
 }
 _PERIPHERALS = {"pwmOutputs": resources.PWM_OUTPUTS, "pwmTimers": resources.PWM_TIMERS}

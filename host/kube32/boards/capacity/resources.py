@@ -109,6 +109,11 @@ def _ceiling(shortage: str, *, may_work: bool = False) -> Resource:
     return Resource("", shortage, is_per_user=True, may_work=may_work)
 
 
+VIEWERS = _ceiling(
+    "{user} has an event stream, and {place} serves no viewers, like every board without PSRAM; open the stream on "
+    "another node",
+    may_work=True,
+)
 TOPICS = _ceiling("{user} subscribes to {used} topics, and {place} allows {offered}")
 OBJECT_BYTES = _ceiling("{user} takes about {used} bytes, and {place} stores at most {offered}")
 CONFIG_BYTES = _ceiling(

@@ -23,6 +23,7 @@ _ONLY_PODS = (
     "kube32.led",
     "kube32.tone",
     "kube32.route",
+    "kube32.stream",
     "umqtt",
 )
 

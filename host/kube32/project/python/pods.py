@@ -15,7 +15,7 @@ from kube32.project import device_file, device_project, drivers, manifests, sock
 from kube32.project import program as project_program
 from kube32.project.files import MANIFEST, files_of
 from kube32.project.modules import Needs, check_name, read_module
-from kube32.project.python import callbacks, devices, programs, topics, volumes, wiring
+from kube32.project.python import callbacks, devices, programs, streams, topics, volumes, wiring
 from kube32.project.source import Project
 from kube32.python import runtime
 from kube32.python.analysis import certainty
@@ -64,6 +64,7 @@ class Script:
         manifests.avoid_rolling_update(plan.main)
         if plan.flags.port:
             manifests.expose(plan.objects, pod, plan.name, plan.flags.port)
+        streams.annotate(plan.objects, pod, self.program)
 
     def add_defaults(self, plan: project_program.Program) -> None:
         """Sets what neither the manifest nor an option, also of an earlier deployment, has set."""

@@ -12,7 +12,7 @@ from pathlib import Path
 from kube32.console.errors import UserError
 from kube32.console.findings import FIRST_ERROR, Errors, Finding, Place
 from kube32.contract import NAMES
-from kube32.python.analysis import clients, failing, socket_calls, urls, uses
+from kube32.python.analysis import clients, failing, socket_calls, streams, urls, uses
 from kube32.python.analysis import hardware as analysis_hardware
 from kube32.python.analysis import opens as analysis_opens
 from kube32.python.analysis import pwm as analysis_pwm
@@ -94,6 +94,8 @@ class Needs:
     """The same for the handlers of events."""
     analog_with_mode: set[int] = field(default_factory=set)
     """The pins in `analog` to which it also gives a mode."""
+    streams: dict[str, set[str]] = field(default_factory=dict)
+    """The topics of each path that it passes to `stream`."""
 
 
 def needs_of(
@@ -130,6 +132,8 @@ def needs_of(
         with errors.tolerated():
             if not (settings.has_own_broker and name.startswith(_CLIENTS)):
                 _note(needs, name, call)
+            if name == "kube32.stream" and call.is_live:
+                _add_streams(needs, streams.declared_by(call, flow))
             if name in ("builtins.open", "io.open") and _names_its_path(call, parameters_in(call.file)):
                 _open(needs, call, main.parent, data_files)
             if name in analysis_opens.FUNCTIONS and call.is_live:
@@ -152,6 +156,13 @@ def needs_of(
     needs.pwm = analysis_pwm.outputs_of(flow.calls)
     needs.variables = variables_of(trees.values())
     return needs
+
+
+def _add_streams(needs: Needs, declared: Mapping[str, set[str]]) -> None:
+    prefix = NAMES.device_topic_prefix
+    for path, topics in declared.items():
+        needs.streams.setdefault(path, set()).update(topics)
+        needs.devices |= {topic.removeprefix(prefix) for topic in topics if topic.startswith(prefix)}
 
 
 def _count_places(flow: Flow, functions: Collection[str]) -> int:

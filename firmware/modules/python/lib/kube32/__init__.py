@@ -14,6 +14,7 @@ if False:  # for editors
     from ._devices import Device as Device
     from ._events import on as on
     from ._events import publish as publish
+    from ._events import stream as stream
     from ._forms import escape as escape
     from ._server import Request as Request
     from ._server import Response as Response
@@ -26,7 +27,7 @@ _USES_ASYNC = const(1)  # as in _driver_switch.py
 _PARTS = (
     ("_server", "route", "Request", "Response"),
     ("_timers", "every", "after", "Timer"),
-    ("_events", "on", "publish"),
+    ("_events", "on", "publish", "stream"),
     ("_devices", "Device"),
     ("_forms", "escape"),
 )

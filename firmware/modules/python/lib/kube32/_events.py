@@ -49,3 +49,10 @@ def publish(topic: str, value: object = b"") -> bool:
     """Sends text or bytes as they are, and anything else as JSON. Returns False at the rate or size limit."""
     data = value if isinstance(value, (str, bytes, bytearray)) else json.dumps(value, separators=(",", ":"))
     return _k32.publish(topic, data) is not None
+
+
+def stream(path: str, topics: list[str] | tuple[str, ...]) -> None:
+    """Has the nodes serve these topics as Server-Sent Events, at this path of the program's Service.
+
+    `deploy` reads the call, so both arguments must be constants. The pod never sees a viewer.
+    """
