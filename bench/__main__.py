@@ -38,6 +38,7 @@ from bench import (
     scale,
     snapshot,
     start,
+    viewers,
     virtual_time,
     watches,
 )
@@ -63,6 +64,7 @@ BENCHES: dict[str, Callable[[], Path]] = {
     "fleet": lambda: asyncio.run(fleet.run()),
     "hardware": lambda: asyncio.run(hardware.run()),
     "mqtt": lambda: asyncio.run(mqtt.run()),
+    "viewers": lambda: asyncio.run(viewers.run()),
     "rules": lambda: asyncio.run(rules.run()),
     "virtual-time": virtual_time.run,
     "page": lambda: asyncio.run(page.run()),

@@ -66,6 +66,12 @@ def test_requests() -> None:
     found.has("k32_http_call between two pods of a node", "k32_http_call between pods of two nodes")
 
 
+@pytest.mark.tier("nightly")
+def test_viewers() -> None:
+    sides = ("kube32-sim", "k32node")
+    outcome("viewers").has(*names(("reading to viewer,",), ("1 connected,", "8 connected,"), sides))
+
+
 @pytest.fixture(scope="module")
 def journal():
     folders = os.get_exec_path()
