@@ -359,7 +359,7 @@ def compiled(folder, settings):
         (import "env" "k32_net_connect" (func (param i32 i32 i32 i32 i32) (result i32)))
         (import "env" "k32_net_accept" (func (param i32 i32 i32 i32 i32) (result i32)))
         (memory (export "memory") 1) (func (export "k32_init") (result i32) (i32.const 0)))"""
-    write(folder, {"main.c": "", "devices.yaml": settings})
+    write(folder, {"devices.yaml": f"{settings}\nbuild: {{module: build/app.wasm}}"})
     (folder / "build").mkdir(exist_ok=True)
     (folder / "build/app.wasm").write_bytes(wasmtime.wat2wasm(wat))
     return folder
