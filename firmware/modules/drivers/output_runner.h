@@ -69,9 +69,13 @@ static inline void finish_command(OutputState *output, uint32_t tick_ms) {
     }
 }
 
-static inline int are_guards_due(const OutputState *output, uint32_t now_ms) {
+static inline int32_t guards_period_ms(const OutputState *output) {
     const int is_contested = output->is_interlocked && (output->wish.is_wanted || may_be_lit(output));
-    return (uint16_t)(now_ms - output->guards_read_at_ms) >= (is_contested ? CLAIMS_MS : GUARDS_MS);
+    return is_contested ? CLAIMS_MS : GUARDS_MS;
+}
+
+static inline int are_guards_due(const OutputState *output, uint32_t now_ms) {
+    return (uint16_t)(now_ms - output->guards_read_at_ms) >= guards_period_ms(output);
 }
 
 // For k32_tick. Returns whether the next tick must come sooner than `tick_ms`. A request cannot bring a tick

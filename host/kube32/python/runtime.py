@@ -23,7 +23,7 @@ PREBUILT = paths.ROOT / "python-runtime"
 DIGEST_CHARS = 12
 # What the port shares with the drivers in C, by its path in firmware/modules.
 _DRIVER_HEADERS = (
-    *("include/answer.h", "include/request.h", "drivers/expiry.h"),
+    *("include/answer.h", "include/idle.h", "include/request.h", "drivers/expiry.h"),
     *("drivers/output_decision.h", "drivers/output_members.h", "drivers/output_guards.h"),
     *("drivers/output_runner.h", "drivers/output_words.h", "drivers/output_part.h"),
     *("drivers/output_command.h", "drivers/pin_levels.h"),

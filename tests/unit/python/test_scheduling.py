@@ -186,3 +186,35 @@ def test_a_sleep_never_ends_early(sleep, us):
         pod.call("k32_tick", 0)
         pod.now_ms += 0.125
     assert us <= int(pod.log[0]) < us + 1200
+
+
+def _ticked(program, ms, *, skips):
+    """Ticks as a node does. Returns the log and the number of ticks."""
+    hints, ticks = [], 0
+    env = {"K32_IDLE_TICKS": "1"} if skips else {}
+    pod = Pod(program, env=env, k32_idle_until=lambda _, at_ms: hints.append(at_ms))
+    while pod.now_ms < ms:
+        hints.clear()
+        step = 10 if pod.call("k32_tick", 0) else 100
+        ticks += 1
+        pod.now_ms += step
+        while hints and pod.now_ms < hints[-1]:
+            pod.now_ms += step
+    return pod.log, ticks
+
+
+@pytest.mark.parametrize(
+    "waiting",
+    [
+        "while True: time.sleep(7.013); note()",
+        "every(3.337)(note); Timer(0).init(period=9001, callback=note)",
+        "async def main():\n  while True: await asyncio.sleep(4.561); note()\nasyncio.run(main())",
+        "every(11)(lambda: print(time.ticks_ms(), end=''))",
+    ],
+)
+def test_a_program_that_waits_skips_its_ticks_and_keeps_its_times(waiting):
+    imports = "import asyncio, time\nfrom kube32 import every\nfrom machine import Timer\n"
+    program = f"{imports}def note(*_): print(time.ticks_ms())\n{waiting}\n"
+    (log, ticks), (usual_log, usual_ticks) = (_ticked(program, 60_000, skips=each) for each in (True, False))
+    assert len(log) > 3 and log == usual_log
+    assert ticks < usual_ticks / 5

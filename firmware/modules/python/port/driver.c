@@ -121,7 +121,10 @@ static int64_t library_due(void) {
     return CALLS[CALL_TICK] && MP_STATE_VM(hooks)[HOOK_REQUEST] ? library_due_ms : NEVER;
 }
 
+int32_t guards_left_ms;
+
 int64_t driver_due_ms(void) {
+    guards_left_ms = LONGEST_REST_MS;
     int64_t due_ms = library_due();
     const int64_t now_ms = k32_time_ms();
     for (const OutputPart *part = CALLS[CALL_WRITE] ? first_part : NULL; part; part = part->next) {
@@ -129,9 +132,11 @@ int64_t driver_due_ms(void) {
         if (part->state.wish.off_at_ms) {
             due_ms = MIN(due_ms, (int64_t)part->state.wish.off_at_ms);
         }
+        const int32_t age_ms = (uint16_t)(now_ms - part->state.guards_read_at_ms);
+        const int32_t left_ms = guards_period_ms(&part->state) - age_ms;
+        guards_left_ms = MIN(guards_left_ms, left_ms);
         // The usual ticks are enough for the guards, so they ask for no early one.
-        if ((uint16_t)(now_ms - part->state.guards_read_at_ms) >= TICK_MS / 2 &&
-            are_guards_due(&part->state, now_ms)) {
+        if (age_ms >= TICK_MS / 2 && left_ms <= 0) {
             due_ms = 0;
         }
     }

@@ -9,6 +9,7 @@
 #include "py/objstr.h"
 #include "py/persistentcode.h"
 
+#include "drivers/idle.h"
 #include "port.h"
 
 extern char __heap_base, __stack_high;
@@ -21,6 +22,8 @@ enum {
     EVENT_WAIT_MS = 2000,
     EVENT_POLL_MS = 10,
     REPL_ID_CHARS = 8,
+    // Between two looks at whether failures must be reported.
+    SUMMARY_MS = 1000,
 };
 
 // A program's files run in this order, with the same variables. Only the last one must exist.
@@ -272,7 +275,7 @@ typedef struct {
     size_t head_length, body_length;
 } Message;
 
-static int32_t run_due(void);
+static int64_t run_due(void);
 
 static void respond(int32_t status, mp_rom_error_text_t line) {
     static const char type[] = "text/plain; charset=utf-8";
@@ -432,9 +435,8 @@ static void tick_callbacks(void) {
     }
 }
 
-// Runs the threads, timers and callbacks that are due. Returns whether more is due before the next regular
-// tick.
-static int32_t run_due(void) {
+// Runs the threads, timers and callbacks that are due. Returns when the next is.
+static int64_t run_due(void) {
     const int64_t now = k32_time_ms();
     if (uses_sockets()) { // the node does not say which socket has caused an early tick
         wake_threads();
@@ -458,19 +460,29 @@ static int32_t run_due(void) {
     const int64_t timers_due_ms = MIN(timer_due_ms[TIMER_HANDLER], timer_due_ms[TIMER_CALLBACK]);
     const int64_t own_due_ms = MIN(driver_due_ms(), due_ms(THREAD_JOB));
     const int64_t others_due_ms = is_job_holding() ? NEVER : MIN(due_ms(THREAD_MAIN), timers_due_ms);
-    return MIN(others_due_ms, own_due_ms) - k32_time_ms() < TICK_MS;
+    return MIN(others_due_ms, own_due_ms);
 }
 
 K32_EXPORT("k32_tick") int32_t k32_tick(uint32_t unused) {
     (void)unused;
     const uint16_t now = k32_time_ms();
-    if ((uint16_t)(now - files_checked_ms) >= TICK_MS / 2) {
+    const bool checks_files = (uint16_t)(now - files_checked_ms) >= TICK_MS / 2;
+    if (checks_files) {
         files_checked_ms = now;
         flush_old_line(0);
         check_files();
         guarded(summarize, NULL, IS_LOGGED);
     }
-    return run_due();
+    const int64_t due = run_due(), end = k32_time_ms();
+    const int32_t left_ms = due <= end ? 0 : MIN(due - end, LONGEST_REST_MS);
+    // A tick that has not checked the files may have come for them. Each tick also ends a wait for sockets.
+    if (checks_files && !uses_sockets() && !has_unfinished_line()) {
+        // The early ticks begin one interval before the time.
+        int32_t rest_ms = left_ms < TICK_MS ? left_ms : left_ms - (TICK_MS - 1);
+        rest_ms = MIN(rest_ms, MP_STATE_VM(last_failure) ? MIN(guards_left_ms, SUMMARY_MS) : guards_left_ms);
+        idle_until((uint32_t)end + rest_ms);
+    }
+    return left_ms < TICK_MS;
 }
 
 // The build replaces this body with one that sets the stack pointer.

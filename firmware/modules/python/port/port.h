@@ -110,6 +110,9 @@ void summarize_failures(void);
 
 enum { TICK_MS = 100 }; // as in model/python_pods.py
 int64_t driver_due_ms(void);
+// That function sets this to the time for which the guards of its outputs need no tick.
+extern int32_t guards_left_ms;
+enum { LONGEST_REST_MS = 3600000 };
 void tick_driver(const void *unused);
 // Calls `replace`, and copies the main output to the new heap, so that its block outlasts a reload.
 void replace_heap_keeping_output(void (*replace)(void));
@@ -167,6 +170,7 @@ void reseed_random(void);
 void flush_log(void);
 // Logs an unfinished line that would be too old after a wait of this length.
 void flush_old_line(int32_t wait_ms);
+bool has_unfinished_line(void);
 // Closes the files whose objects a collection has just freed, or all of them.
 void close_dropped_files(bool is_heap_gone);
 // Before the pod waits: closes the files that the program has opened and dropped since the last call.

@@ -19,6 +19,10 @@ void flush_log(void) {
     }
 }
 
+bool has_unfinished_line(void) {
+    return line_length != 0;
+}
+
 void flush_old_line(int32_t wait_ms) {
     enum { OLDEST_LINE_MS = 1500 };
     if (line_length && (uint16_t)(k32_time_ms() - line_start_ms) + wait_ms >= OLDEST_LINE_MS) {

@@ -14,7 +14,7 @@ from kube32.python.builder import binary as w
 from kube32.python.builder.binary import Function, Instruction, Module
 
 _LONGEST = 14
-_LEAST_GAIN_BYTES = 16
+_LEAST_GAIN_BYTES = 4
 _CALL_BYTES, _ACCESS_BYTES, _FUNCTION_BYTES = 3, 2, 4
 # The numbers of operands and results of each instruction that a sequence may have.
 _EFFECTS = {

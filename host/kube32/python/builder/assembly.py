@@ -41,6 +41,8 @@ _SHALLOW = ("mp_map_lookup", "mp_set_lookup", "mp_obj_class_lookup", "mp_obj_is_
 _RARELY_USED = re.compile(
     r"(mp_)?(compile|emit|c_|parse(?!_num)|lexer|scope|push_result|close_over)|_compilecode|next_char|eval_exec"
     r"|.*_print$|.*exception$|.*failure|report|start_(main|vm|output)|load_stage"
+    r"|k32_(init|tick|restored)|driver_|tick_driver|check_files|has_changed|refuse|respond|exit_pod|.*crash|max_age"
+    r"|mp_(init|import_|module_|reader|raise_|obj_new_(type|module))|.*_error$|.*_file(_|$)|.*_files$|.*seed|.*binascii"
     r"|.*(command|control|output|part)$|update$|set_timers|(load|save)_state|members_of"
     r"|mp_builtin_(__build_class|dir|open|compile)|type_make_new|new_namedtuple_type|uctypes_|set_"
     r"|str_(center|caseconv|splitlines|rsplit|partitioner|count)|stringio_|mp_math_isclose|log_gamma"
