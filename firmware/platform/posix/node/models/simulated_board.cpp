@@ -152,6 +152,7 @@ async::Task<Error> SimulatedBoard::set_input(std::string_view path, std::string_
         const uint32_t reads = pin.reads;
         for (uint32_t ms = 0; reads != 0 && pin.reads == reads && ms < input_wait_ms; ms += read_poll_ms) {
             co_await loop_.sleep(read_poll_ms);
+            co_await loop_.turn_of_others(); // a tick of the same instant comes first, as in the simulator
         }
     }
     co_return error;

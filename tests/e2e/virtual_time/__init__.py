@@ -1,0 +1,1 @@
+"""`kube32-cli test` with the steps advance and stays."""
