@@ -12,3 +12,17 @@ steps:
   - wait: {reading: limit.value == 8000}
   - pulse: {pin: 4, count: 4}
   - wait: {reading: meter.energy_kwh == 0.020}
+  # The warning ends 200 W below the limit: not at 7,200 W, but at 6,000 W.
+  - device: limit 7000
+  - pulse: {pin: 4, count: 200, every: 500ms, wait: false}
+  - wait: {pin: 17=high}
+  - device: limit 7300
+  - stays: {pin: 17=high, for: 20s}
+  - pulse: {pin: 4, count: 100, every: 600ms, wait: false}
+  - wait: {pin: 17=low}
+  # Turned off by hand, it returns after an hour.
+  - pulse: {pin: 4, count: 10000, every: 400ms, wait: false}
+  - wait: {pin: 17=high}
+  - device: warning off
+  - stays: {pin: 17=low, for: 59m50s}
+  - wait: {pin: 17=high}
