@@ -13,6 +13,7 @@ from kube32.python import runtime
 from tests.conftest import BIN
 from tests.e2e.support.projects import House
 from tests.e2e.support.transcripts import comparable
+from tests.e2e.virtual_time.running import passes
 from tests.patience import PATIENCE_S
 from tests.support.manual import MANUAL
 
@@ -75,6 +76,13 @@ def test_the_thermostat_of_the_readme(own_cluster, tmp_path):
     house.turns("shed", 15, True)
     house.act("setpoint", action="set", value=21)
     house.turns("shed", 15, False)
+
+
+def test_the_test_of_the_readme(tmp_path):
+    (tmp_path / "heating").mkdir()
+    for name, text in re.findall(r"```yaml\n# (\S+)\n(.*?)```", (MANUAL / "README.md").read_text(), re.S):
+        (tmp_path / name).write_text(text)
+    assert "test.yaml:5 advance 2m" in passes(tmp_path / "heating")
 
 
 @pytest.mark.parametrize(
