@@ -445,13 +445,14 @@ K32_EXPORT("k32_handle") int32_t k32_handle(uint32_t block, uint32_t length) {
         return answer_not_found();
     } else {
         status = 0;
-        const char *refusal = text_is(request.method, "POST")  ? ACT(request.body, &status)
-                              : text_is(request.method, "GET") ? 0
-                                                               : "use GET or POST";
+        const int is_get = text_is(request.method, "GET"); // the report overwrites the request
+        const char *refusal = text_is(request.method, "POST") ? ACT(request.body, &status)
+                              : is_get                        ? 0
+                                                              : "use GET or POST";
         if (!status)
             status = refusal ? 400 : DEVICE_FAILURE ? 503 : 200;
         put_report(refusal ? refusal : DEVICE_FAILURE, refusal ? WITH_UPTIME : WITH_WIRING);
-        REST_AFTER_REQUEST(text_is(request.method, "GET"));
+        REST_AFTER_REQUEST(is_get);
     }
     answer_begin(status, "application/json");
     k32_resp_write(out, out_length);
