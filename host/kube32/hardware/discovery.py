@@ -77,10 +77,12 @@ class Discovery:
     def _scan(self, muxes: set[int]) -> dict[str, str] | None:
         """Each address is labelled with the first segment on which it answers. None if the bus is stuck."""
         found: dict[str, str] = {}
+        # One probe of an empty address shows a stuck bus as well as all of them.
+        addresses = sorted({_ADDRESSES[0], *self._board.parts.addresses.intersection(_ADDRESSES)})
         for mux, channel in [(-1, -1), *((mux, channel) for mux in sorted(muxes) for channel in _CHANNELS)]:
             if mux >= 0 and found.get(_label(mux)) != _BUS:
                 continue
-            for address in _ADDRESSES:
+            for address in addresses:
                 result = self._board.transfer({"addr": address, "mux": mux, "channel": channel}, b"", 0)
                 if result == TIMEOUT:
                     return None

@@ -272,6 +272,11 @@ class Parts:
             return IO if responders else NODEV
         return responders[0].transfer(data, count)
 
+    @property
+    def addresses(self) -> set[int]:
+        """Those at which a part or a peer may respond."""
+        return {part.address for part in self._parts.values()} | self.peers.keys()
+
     def on_pin(self, pin: int) -> WireSensor | None:
         """What responds on a pin; None if a part holds the line low."""
         sensors = []
