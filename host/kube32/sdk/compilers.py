@@ -168,7 +168,8 @@ def build_zig(
 
     `exports` selects among the functions that the source exports. `is_safe` keeps Zig's safety checks.
     """
-    mode = "ReleaseSafe" if is_safe else "ReleaseSmall"
+    # ReleaseSafe merges a function's checks, so that a trap would name the wrong line.
+    mode = "Debug" if is_safe else "ReleaseSmall"
     options = ["-target", "wasm32-freestanding", f"-mcpu={_FEATURES}", "-O", mode, "-fno-strip"]
     exported = ["-rdynamic"] if exports is None else [f"--export={name}" for name in exports]
     link = ["-fno-entry", *exported, EXPORT_HEAP_BASE, "--stack", str(STACK_BYTES)]

@@ -42,6 +42,9 @@ _MESSAGES = {
 def options(compiler: tuple[str, ...]) -> tuple[str, ...]:
     """They go straight to the front end, because `zig cc` would otherwise substitute its own runtime."""
     chosen = [f"-fsanitize={','.join(_CHECKS)}", "-fsanitize-minimal-runtime", "-stack-protector", "2"]
+    # The optimizer would merge a function's calls of a handler that cannot return, and with them their lines.
+    recoverable = (check for check in _CHECKS if check not in ("return", "unreachable"))
+    chosen.append(f"-fsanitize-recover={','.join(recoverable)}")
     probe = [*compiler, "-Xclang", _TRAILING_ARRAYS, "-E", "-x", "c", os.devnull]
     if subprocess.run(probe, capture_output=True, check=False).returncode == 0:
         chosen.append(_TRAILING_ARRAYS)

@@ -243,6 +243,17 @@ def test_the_sanitizer_names_what_a_normal_build_lets_pass(tmp_path, each_compil
     assert project.module.read_bytes() == normal
 
 
+def test_each_check_of_a_function_has_its_own_line(tmp_path, each_compiler):
+    reads = "".join(f"\nif (n & {16 << i}) sum += {name}[n & 7];" for i, name in enumerate("abc"))
+    main = "int a[4], b[4], c[4]; volatile int sum; " + TICK.format(f"{reads}\nreturn 0;")
+    built = update(Project(write(tmp_path / "app", {"main.c": main})), sanitize=True)
+    line_at = debug_info.lookup_in(built.module, built.debug)
+    for i in range(3):
+        with pytest.raises(wasmtime.Trap) as raised:
+            ticked(built.module, (16 << i) + 5)
+        assert line_at(raised.value.frames[1].module_offset) == f"main.c:{2 + i}"
+
+
 @pytest.mark.parametrize(
     "files", [{"main.py": ""}, {"asconfig.json": "{}"}, {"devices.yaml": "build: {module: a.wasm}"}]
 )
