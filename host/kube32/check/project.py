@@ -79,10 +79,23 @@ def everything(folder: Path, board: str, others: Sequence[Obj]) -> Result:
     return Result([*checker.findings(), *of_test])
 
 
+def _builds(project: Project) -> bool:
+    """Brings its module up to date, if it has one."""
+    if project.is_compiled:
+        from kube32.project.build import build  # slow to import
+
+        try:
+            build(project)
+        except UserError:
+            return False
+    return True
+
+
 def _devices_beside(test: test_plan.Plan | None, findings: Findings) -> Iterator[Obj]:
     for neighbor in test.neighbors if test else ():
+        is_built = _builds(Project(neighbor.folder))
         devices, is_valid = neighbors.devices_of(neighbor.folder)
-        if not is_valid:
+        if not (is_built and is_valid):
             findings.add(
                 neighbor.place.warning("this project cannot be deployed as it is; run kube32-cli check in it")
             )

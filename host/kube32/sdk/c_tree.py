@@ -99,7 +99,8 @@ class _Builder:
     def link(self, units: list[_Unit], target: Path) -> None:
         objects = list(self._pool.map(self._compiled, units))
         if self._tree.sanitize:
-            objects.append(self._generated("sanitizer.c", sanitizer.runtime()))
+            # It comes first, or the linker would take the C library's handler for the stack too.
+            objects.insert(0, self._generated("sanitizer.c", sanitizer.runtime()))
         self._run_linker(units, objects, target)
         if not self._wasi and compilers.CONSTRUCTOR_WRAPPER in target.read_bytes():
             objects.append(self._generated("initialize.c", _INITIALIZE))
@@ -160,15 +161,16 @@ class _Builder:
         else:
             linker = (*compilers.c_compiler().link, "--no-entry", "--stack-first", compilers.EXPORT_HEAP_BASE)
             options = ["-z", stack, *tree.link_flags]
-        done = self._run(*linker, "-o", target.absolute(), *objects, *options)
-        failure = f"{tree.folder.resolve().name} cannot be linked"
-        if b"undefined symbol" in done.stderr:
-            failure += f" from {_listed(units)}; if a source is missing, list them all in build.sources of devices.yaml"
-        _show(done, failure)
+        # In a terminal, zig shows its progress while it compiles its libraries for the first time.
+        done = self._run(
+            *linker, "-o", target.absolute(), *objects, *options, capture=not sys.stderr.isatty()
+        )
+        advice = "if a source is missing, list them all in build.sources of devices.yaml"
+        _show(done, f"{tree.folder.resolve().name} cannot be linked from {_listed(units)}; {advice}")
 
-    def _run(self, *command: str | Path) -> subprocess.CompletedProcess[bytes]:
+    def _run(self, *command: str | Path, capture: bool = True) -> subprocess.CompletedProcess[bytes]:
         return subprocess.run(
-            command, cwd=self._tree.folder, stdin=subprocess.DEVNULL, capture_output=True, check=False
+            command, cwd=self._tree.folder, stdin=subprocess.DEVNULL, capture_output=capture, check=False
         )
 
 
@@ -203,7 +205,7 @@ def _listed(units: list[_Unit]) -> str:
 def _show(done: subprocess.CompletedProcess[bytes], failure: str) -> None:
     """Prints a tool's messages in one piece, because several tools run at once. Raises UserError if it has failed."""
     sys.stdout.flush()
-    sys.stderr.write((done.stdout + done.stderr).decode(errors="replace"))
+    sys.stderr.write(b"".join(filter(None, (done.stdout, done.stderr))).decode(errors="replace"))
     sys.stderr.flush()
     if done.returncode:
         raise UserError(failure, 1)

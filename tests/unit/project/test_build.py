@@ -207,6 +207,15 @@ def test_faulty_settings_are_reported_once_and_nothing_is_compiled(tmp_path, tex
     assert [(each["file"], each["line"]) for each in findings(folder)] == [(str(folder / "devices.yaml"), 1)]
 
 
+def test_check_builds_the_other_projects_of_a_test(tmp_path):
+    write(tmp_path / "other", {"main.c": TICK.format("return 0;")})
+    test = "projects: [../other]\nsteps: [sleep: 1s]"
+    folder = write(tmp_path / "app", {"main.c": TICK.format("return 0;"), "test.yaml": test})
+    assert findings(folder) == []
+    write(tmp_path / "other", {"main.c": "wrong"})
+    assert [(each["line"], each["severity"]) for each in findings(folder)] == [(1, "warning")]
+
+
 def test_the_sizes_add_up_to_the_module(tmp_path):
     folder = frames.project(tmp_path / "app")
     table = run("build", folder, "--sizes").stdout.partition("FUNCTION\n")[2].partition("\n\n")[0]
