@@ -43,33 +43,33 @@ GROUPS = {
     # The others are measured one by one.
     "call": Group(14, 40, (0x10,)),
     "call_indirect": Group(33, 65, (0x11,)),
-    "call of a host function": Group(254, 255, (HOST_CALL,)),
+    "call of a host function": Group(290, 290, (HOST_CALL,)),
     "i64 arithmetic": Group(
         8, 16, (*_span(0x50, 0x5A), *_span(0x7C, 0x7E), *_span(0x83, 0x8A), 0x99, 0x9A, *_span(0xC2, 0xC4))
     ),
     "f32 arithmetic": Group(7, 12, (*_span(0x5B, 0x60), *_span(0x92, 0x94))),
     "inline conversions": Group(2, 8, (0x8B, 0x8C, 0xAC, 0xAD, 0xB2, 0xB3, *_span(0xBC, 0xBF))),
-    "i64 division": Group(770, 790, (*_span(0x7F, 0x82),)),
+    "i64 division": Group(138, 157, (*_span(0x7F, 0x82),)),
     "bit counts": Group(80, 100, (0x69, *_span(0x79, 0x7B))),
-    "f32.div": Group(194, 222, (0x95,)),
-    "f32.sqrt": Group(457, 483, (0x91,)),
-    "f32 rounding": Group(117, 143, (*_span(0x8D, 0x90),)),
+    "f32.div": Group(93, 121, (0x95,)),
+    "f32.sqrt": Group(295, 321, (0x91,)),
+    "f32 rounding": Group(89, 115, (*_span(0x8D, 0x90),)),
     "f32 selection and conversions": Group(
         65,
         90,
         (*_span(0x96, 0x98), 0xA8, 0xA9, 0xAE, 0xAF, 0xB4, 0xB5, *(PREFIXED + n for n in (0, 1, 4, 5))),
     ),
-    "f64.add and f64.sub": Group(103, 122, (0xA0, 0xA1)),
-    "f64.mul": Group(177, 196, (0xA2,)),
-    "f64.div": Group(523, 542, (0xA3,)),
-    "f64.sqrt": Group(1876, 1894, (0x9F,)),
-    "f64 rounding": Group(160, 180, (*_span(0x9B, 0x9E),)),
-    "f64 comparisons and conversions": Group(72, 92, (*_span(0x61, 0x66), 0xA6, *_span(0xB6, 0xBB))),
+    "f64.add and f64.sub": Group(108, 127, (0xA0, 0xA1)),
+    "f64.mul": Group(144, 163, (0xA2,)),
+    "f64.div": Group(533, 552, (0xA3,)),
+    "f64.sqrt": Group(837, 855, (0x9F,)),
+    "f64 rounding": Group(152, 170, (*_span(0x9B, 0x9E),)),
+    "f64 comparisons and conversions": Group(77, 97, (*_span(0x61, 0x66), 0xA6, *_span(0xB6, 0xBB))),
     "f64 selection and truncation": Group(
-        120, 140, (0xA4, 0xA5, 0xAA, 0xAB, 0xB0, 0xB1, *(PREFIXED + n for n in (2, 3, 6, 7)))
+        130, 149, (0xA4, 0xA5, 0xAA, 0xAB, 0xB0, 0xB1, *(PREFIXED + n for n in (2, 3, 6, 7)))
     ),
     "bulk memory": Group(30, 170, BULK),
-    "a byte of bulk memory": Group(0.7, 0.6, (BULK_BYTE,)),
+    "a byte of bulk memory": Group(0.6, 0.5, (BULK_BYTE,)),
     "tables and the size of memory": Group(
         80, 100, (0x25, 0x26, 0x3F, 0x40, PREFIXED + 9, *_span(PREFIXED + 12, PREFIXED + 17))
     ),
