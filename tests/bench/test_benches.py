@@ -251,3 +251,8 @@ def test_fleet():
 def test_memory():
     cardputer()
     outcome("memory").has("one Device, median", "free heap when full")
+
+
+@pytest.mark.tier("nightly")
+def test_cost():
+    outcome("cost").has("kalman on devkit", "largest error on devkit", "largest error on cardputer")

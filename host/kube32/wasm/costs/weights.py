@@ -1,6 +1,6 @@
 """The Xtensa instructions that each WebAssembly operation takes on an ESP32-S3, as native code and as bytecode.
 
-docs/internals/performance.md describes how they were found.
+docs/internals/performance.md describes how they were found, and `make bench ARGS=cost` measures their error.
 """
 
 from dataclasses import dataclass

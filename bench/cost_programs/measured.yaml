@@ -1,0 +1,18 @@
+# Microseconds on the emulated ESP32-S3 with the cache model, at 1 and at 2 cycles per instruction. Each is the median
+# of three runs. The devkit runs native code and is the control plane, and the Cardputer is its worker.
+devkit:
+  kalman: [44984, 89481]
+  routes: [59464, 118348]
+  primes: [37234, 74492]
+  spectrum: [53433, 106629]
+  compress: [30428, 61034]
+  maze: [35762, 71194]
+  keys: [35272, 70629]
+cardputer:
+  kalman: [60315, 120021]
+  routes: [63962, 127656]
+  primes: [54712, 108726]
+  spectrum: [143327, 287331]
+  compress: [151985, 300034]
+  maze: [143656, 275838]
+  keys: [122953, 239980]
