@@ -47,6 +47,11 @@ class Process:
         if not self._is_starting():
             raise self._failure()
 
+    def cpu_ms(self) -> float:
+        """The CPU time of its present threads."""
+        threads = Path(f"/proc/{self.popen.pid}/task").glob("*/schedstat")
+        return sum(int(path.read_text().split()[0]) for path in threads) / 1e6
+
     def _is_starting(self) -> bool:
         return self.popen.poll() is None and time.perf_counter() - self.spawned <= START_S
 

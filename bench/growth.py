@@ -14,7 +14,7 @@ from kube32_build.compile.build import build
 
 from bench import growth_loads, pods
 from bench.callgrind import Callgrind
-from bench.cluster import BenchCluster, Process
+from bench.cluster import BenchCluster
 from bench.harness import OUTPUT, Report, machine_load, sized
 from bench.move import push
 
@@ -73,21 +73,16 @@ async def _pods(report: Report, program: Path) -> None:
                 size = sized(full_size, 1)
                 samples: dict[tuple[str, int], list[float]] = {}
                 for count in (size, FACTOR * size) * ROUNDS:
-                    before = [_cpu_ms(node) for node in nodes]
+                    before = [node.cpu_ms() for node in nodes]
                     await load(client, count)
                     await asyncio.sleep(SETTLE_S)
                     for node, begun in zip(nodes, before, strict=True):
-                        samples.setdefault((node.name, count), []).append(_cpu_ms(node) - begun)
+                        samples.setdefault((node.name, count), []).append(node.cpu_ms() - begun)
                 for node in nodes:
                     times = [median(samples[node.name, count]) for count in (size, FACTOR * size)]
                     _add(report, f"{name}, {node.name}", size, times, "ms of CPU time")
         finally:
             await client.transport.close()
-
-
-def _cpu_ms(process: Process) -> float:
-    threads = Path(f"/proc/{process.popen.pid}/task").glob("*/schedstat")
-    return sum(int(path.read_text().split()[0]) for path in threads) / 1e6
 
 
 def _add(report: Report, name: str, size: int, costs: list[float], unit: str) -> None:

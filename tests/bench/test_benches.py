@@ -142,6 +142,12 @@ def test_virtual_time():
 
 
 @pytest.mark.tier("nightly")
+def test_idle():
+    figures = outcome("idle").document["results"]
+    assert [figure["what"] for figure in figures] == ["simulator", "k32node"]
+
+
+@pytest.mark.tier("nightly")
 def test_page():
     outcome("page").has_or_skips(
         "valgrind", "size of the first load", "instructions of a refresh", "setpoint to pin"
