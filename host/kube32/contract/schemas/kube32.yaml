@@ -10,7 +10,7 @@ types:
       spec: {type: "CheckpointSpec!", doc: "The pod to save or migrate. Immutable except for cancel."}
       status: {type: CheckpointStatus, doc: "Progress and result. Written only through the status subresource."}
   CheckpointSpec:
-    doc: "The pod to save or migrate."
+    doc: "A pod, action and target."
     fields:
       podName: {type: "string!", doc: "Name of the pod, in the Checkpoint's namespace."}
       podUID: {type: string, doc: "If set, the pod must have this UID. Migration gives a pod a new UID."}
