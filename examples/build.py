@@ -4,8 +4,8 @@
 
 Each examples/NAME/NAME.c becomes NAME.wasm beside it, or in DIR. The headers in runtime/ come from the contract.
 The name driver-X stands for firmware/modules/drivers/X.c, rules-engine and rules-engine-large for the two builds of
-firmware/modules/rules, and project-page for firmware/modules/page.
-Their modules are written to the packages kube32.contract, kube32.rules and kube32.page.
+firmware/modules/rules, project-page for firmware/modules/page, and stand-in for firmware/modules/stand-in.
+Their modules are written to the packages kube32.contract, kube32.rules, kube32.page and kube32.testing.cabled.
 """
 
 import argparse
@@ -23,6 +23,7 @@ from kube32.page import format as page_format
 from kube32.rules import format as rules_format
 from kube32.sdk.compilers import c_compiler
 from kube32.sdk.rendering import C_HEADER, bindings
+from kube32.testing import cabled
 
 HERE = Path(__file__).resolve().parent
 MODULES = HERE.parent / "firmware" / "modules"
@@ -40,6 +41,7 @@ RULES, LARGE_RULES = "rules-engine", "rules-engine-large"
 RULES_LINK = (*LINK[:-1], "stack-size=528", "--compress-relocations", "--export=__heap_base")
 PAGE_LINK = (*LINK[:-1], "stack-size=896", "--compress-relocations", "--export=__heap_base")
 PAGE = "project-page"
+STAND_IN = "stand-in"
 
 
 def macros(constants: dict[str, object]) -> list[str]:
@@ -82,6 +84,9 @@ def build(wanted: list[str], out: Path | None = None) -> dict[str, Path]:
                 options = ["-Oz", *DRIVER_PASSES, "-include", str(header.with_name("contract.h"))]
                 source, link = MODULES / "drivers" / f"{DRIVERS[name]}.c", DRIVER_LINK
                 home = Path(devices.__file__).with_name("drivers")
+            if name == STAND_IN:
+                source, home = MODULES / STAND_IN / f"{STAND_IN}.c", Path(cabled.__file__).parent
+                options, link = ["-Oz"], PAGE_LINK
             made[name] = (out or home) / f"{source.stem}.wasm"
             if name in (RULES, LARGE_RULES):
                 source, link = MODULES / "rules" / "main.c", RULES_LINK
@@ -121,7 +126,7 @@ def main() -> None:
         help="output directory (default: the example's folder, or kube32/contract/drivers for a driver)",
     )
     arguments = parser.parse_args()
-    known = [*names(), *DRIVERS, RULES, LARGE_RULES, PAGE]
+    known = [*names(), *DRIVERS, RULES, LARGE_RULES, PAGE, STAND_IN]
     unknown = sorted(set(arguments.names) - set(known))
     if unknown:
         parser.error(f"no such example: {', '.join(unknown)}; choose from {', '.join(known)}")

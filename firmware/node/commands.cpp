@@ -4,6 +4,7 @@
 #include "last_crash.hpp"
 #include "peripherals.hpp"
 #include "settings.hpp"
+#include "test_commands.hpp"
 #include "usb_link.hpp"
 
 #include "kube32/base/words.hpp"
@@ -76,6 +77,7 @@ std::string all_commands() {
     add(get_kubeconfig);
     add("KEY:<text>");
     add("SELFTEST");
+    add("LEASE:<value>");
     add(restart);
     return known;
 }
@@ -124,6 +126,11 @@ std::string outcome(std::string_view command, const Error &error) {
 
 Commands::Commands(Machine &machine)
     : machine_(machine), improv_(machine, *this), state_(text::board::starting.text) {}
+
+void Commands::note_hardware(hardware::Board *board) {
+    hardware_ = board;
+    begin_stored_test(machine_, *board);
+}
 
 std::string Commands::state() const {
     const Network *network = machine_.network();
@@ -261,9 +268,11 @@ std::string Commands::answer(std::string_view line) {
     if (colon != command.npos && can_store(name)) {
         return outcome(name, store(name, value));
     }
-    if (name == (colon == command.npos ? "SELFTEST" : "KEY")) {
+    const bool is_lease = name == "LEASE" && colon != command.npos;
+    if (is_lease || name == (colon == command.npos ? "SELFTEST" : "KEY")) {
         kubelet::Facts report;
-        const Error error = hardware_command(hardware_, name, value, report);
+        const Error error = is_lease ? lease_command(hardware_, value, report)
+                                     : hardware_command(hardware_, name, value, report);
         return error ? words(text::console::refused, name, error.text())
                      : fact_lines(name, report) + words(text::console::ok, name);
     }

@@ -48,7 +48,8 @@ class Commands {
     bool is_ready() const { return reason() == names::console_ready; }
     // Whether the last attempt to join found the control plane of another cluster.
     bool is_wrong_cluster() const { return reason_ == names::console_wrong_cluster; }
-    void note_hardware(hardware::Board *board) { hardware_ = board; }
+    // It also begins the test that the settings call for.
+    void note_hardware(hardware::Board *board);
     // Whether the node is to start anew.
     bool is_restart_wanted() const { return restarts_; }
     void want_restart() {

@@ -6,6 +6,7 @@
 
 #include "kube32/base/words.hpp"
 #include "kube32/client/api.hpp"
+#include "kube32/formats/strings.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/messages_hardware.hpp"
 #include "kube32/generated/messages_links.hpp"
@@ -87,6 +88,9 @@ Error check(std::string_view command, std::string_view value) {
     }
     if (command == "LINK" && !parse_link(value)) {
         return wrong(text::links::usb_setting);
+    }
+    if (command == "TEST" && !is_digits(value)) {
+        return wrong(text::hardware::bad_input, "the value", "a number");
     }
     if (command == "PLAIN" && !read_plain_port(value)) {
         return wrong(text::roles::bad_port);

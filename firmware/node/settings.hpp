@@ -3,6 +3,7 @@
 
 #include "machine.hpp"
 #include "techniques.hpp"
+#include "test_commands.hpp"
 
 namespace kube32::node {
 
@@ -26,6 +27,7 @@ inline constexpr Setting settings[] = {
     {"DISABLE", "<techniques>", disable_setting},
     {"ADDRESS", "<ip>:<port>", "node_ip"},
     {"LINK", "<usb>", "link"},
+    {"TEST", "<pins>", test_setting},
 };
 inline constexpr std::string_view wifi_password = "wifi_pass";
 

@@ -1,1 +1,1 @@
-"""kube32-build conformance: flashes a board, gives it a temporary cluster, and runs the scenarios."""
+"""Flashes a spare board and gives it a temporary cluster, for kube32-build conformance and kube32-cli test --port."""

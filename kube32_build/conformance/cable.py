@@ -20,7 +20,7 @@ Facts = dict[str, str]
 def ask(port: Port, *commands: str) -> dict[str, Facts]:
     """The facts of each command. Raises UserError if the board does not carry one out."""
     found = {}
-    with _connection(port) as console:
+    with connection(port) as console:
         for command in commands:
             answer = provisioning.ask(console, command, provisioning.ANSWER_S)
             if answer is None:
@@ -33,7 +33,7 @@ def ask(port: Port, *commands: str) -> dict[str, Facts]:
 
 def store(port: Port, *settings: str) -> None:
     """Raises UserError unless the board has stored them all."""
-    with _connection(port) as console:
+    with connection(port) as console:
         provisioning.store_commands(
             console, settings, provisioning.await_status(console, provisioning.ANSWER_S)
         )
@@ -68,7 +68,8 @@ def release(port: Port, patience_s: float) -> None:
         return status.get("role") != CONTROL_PLANE and "tls" not in status and "link" not in status
 
     store(port, *_RELEASE)
-    with _connection(port) as console:
+    clear_test(port)
+    with connection(port) as console:
         console.ask(
             "REBOOT:force", provisioning.ANSWER_S
         )  # the chip's own USB port is gone before it answers
@@ -76,17 +77,31 @@ def release(port: Port, patience_s: float) -> None:
         raise UserError(f"the board at {port.path} has not restarted without its settings", Exit.NOT_SEEN)
 
 
+def release_or_tell(port: Port, patience_s: float, say: Callable[[str], None]) -> None:
+    """A failure changes no verdict, because the next run recognizes the board."""
+    try:
+        release(port, patience_s)
+    except UserError as error:
+        say(f"Note: the board keeps this run's settings until the next run: {error}")
+
+
+def clear_test(port: Port) -> None:
+    """From its next boot, the board needs no test lease. Firmware that has no such lease refuses this."""
+    with connection(port) as console:
+        provisioning.ask(console, "TEST:", provisioning.ANSWER_S)
+
+
 def _await_status(port: Port, patience_s: float, holds: Callable[[Facts], bool]) -> Facts | None:
     """The first STATUS of which `holds` is true; None after the timeout."""
     deadline = time.monotonic() + patience_s
     while time.monotonic() < deadline:
-        with suppress(UserError), _connection(port) as console:
+        with suppress(UserError), connection(port) as console:
             if (status := console.status(1)) is not None and holds(status):
                 return status
         time.sleep(_POLL_S)
     return None
 
 
-def _connection(port: Port) -> identity.Connection:
+def connection(port: Port) -> identity.Connection:
     """The console log of the run has whatever a diagnosis would print."""
     return identity.Connection(port, Diagnosis(lambda _: None))

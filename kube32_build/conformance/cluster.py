@@ -46,7 +46,7 @@ async def start(board: Board, port: Port, folder: Path, wait_s: float, stack: As
     stack.push_async_callback(peer.stop)
     if is_control_plane(board):
         config = folder / "kubeconfig"
-        await _provision(
+        await provision(
             port, provisioning.Settings(name=NODE_NAME, control_plane=True, usb=True), wait_s, stack
         )
         await blocking(kubeconfig.install, port, config)
@@ -56,17 +56,17 @@ async def start(board: Board, port: Port, folder: Path, wait_s: float, stack: As
         facts = await peer.start("--ephemeral", *INGRESS, "--listen", "127.0.0.1:0")
         config = Path(facts["kubeconfig"])
         url, token = await blocking(_invitation, config, NODE_NAME)
-        await _provision(
+        await provision(
             port, provisioning.Settings(name=NODE_NAME, url=url, token=token, usb=True), wait_s, stack
         )
     return config
 
 
-async def check_build(config: Path, digest: str, wait_s: float) -> None:
-    """Waits until both nodes take pods. Raises UserError unless the board runs the image with this SHA-256."""
+async def check_build(config: Path, digest: str, wait_s: float, nodes: set[str]) -> None:
+    """Waits until the nodes take pods. Raises UserError unless the board runs the image with this SHA-256."""
     deadline = time.monotonic() + wait_s
     async with connected("tested", config) as side:
-        while waiting := sorted({NODE_NAME, PEER_NAME} - {node.name for node in side.schedulable}):
+        while waiting := sorted(nodes - {node.name for node in side.schedulable}):
             if time.monotonic() > deadline:
                 raise UserError(f"node {waiting[0]} is not Ready after {wait_s:g} s (--wait)", Exit.NOT_SEEN)
             await asyncio.sleep(0.5)
@@ -83,9 +83,10 @@ def _invitation(config: Path, name: str) -> tuple[str, str]:
     return CurrentCluster(config, "", "", usb=True).credentials(name, plain=False)
 
 
-async def _provision(
+async def provision(
     port: Port, settings: provisioning.Settings, wait_s: float, stack: AsyncExitStack
 ) -> None:
+    """Restarts the board with these settings. Until `stack` ends, its link dies with this process."""
     status = await blocking(provisioning.provision, port, settings, wait_s)
     for link in control.process_ids():  # the run's own KUBE32_HOME has no other
         stack.callback(tether_to(link))

@@ -12,11 +12,12 @@ from kube32_build.compile import esp
 from kube32_build.conformance import cable, ownership
 from kube32_build.device import firmware, flashing, identity, matching, port_names, provisioning, stored_data
 from kube32_build.device.firmware import Firmware, given_image
-from kube32_build.device.loader import connected
+from kube32_build.device.loader import Loader, connected
 from kube32_build.device.ports import Port
 from kube32_build.link import control, lookup
 
 _APP = 0  # a partition's type
+_DATA_PARTITIONS = ("modules", "journal", "storage")
 
 
 @dataclass(frozen=True, slots=True)
@@ -34,6 +35,8 @@ class Request:
     junit: Path
     known: Sequence[Board]
     """All board definitions, among which a refusal names those that fit."""
+    clears_data: bool = False
+    """Whether the files and saved state that earlier runs have left are erased."""
 
 
 def image_for(request: Request, screen: flashing.Screen) -> Firmware:
@@ -87,6 +90,8 @@ def install(request: Request, port: Port, image: Firmware, notes: Path, screen: 
             if not erases and (loss := stored_data.loss(loader, image.partitions)):
                 raise ownership.refusal(f"would lose {loss} under this image's partition table")
         screen.say(f"Flashing {port.path}: {matching.describe(loader.facts)}...")
+        if request.clears_data and before and not erases:  # a silent board may still be somebody's
+            _clear_data(loader, image, screen)
         flashing.install(loader, image, port, wishes, screen)
     if request.take and (link := lookup.known(replace(port, mac=port_names.digits(loader.facts.mac)))):
         control.forget(link)
@@ -99,5 +104,13 @@ def install(request: Request, port: Port, image: Firmware, notes: Path, screen: 
     note.touch()
     if ownership.is_left_by_a_run(status):
         cable.release(port, request.wait_s)
+    cable.clear_test(port)
     if board.hardware:
         cable.store(port, f"BOARD:{board.hardware[0].name}")
+
+
+def _clear_data(loader: Loader, image: Firmware, screen: flashing.Screen) -> None:
+    for one in image.partitions:
+        if one.name in _DATA_PARTITIONS:
+            with screen.progress(f"erasing {one.name}", 0):
+                loader.erase(one.offset, one.size)

@@ -4,10 +4,17 @@ import json
 import re
 from collections.abc import Callable, Iterable
 from contextlib import suppress
+from functools import cache
 from pathlib import Path
 
+from kube32.console.errors import UserError
 from kube32.system import files
 from kube32.system.disk import write_atomic
+from kube32_build.conformance import cable
+from kube32_build.device import decoding
+from kube32_build.device.firmware import Firmware
+from kube32_build.device.ports import Port
+from kube32_build.link import control, records
 
 _CRASH = re.compile(
     r"Guru Meditation|Backtrace:|abort\(\) was called|\bPC\s*: 0x|The firmware crashed|ELF file SHA"
@@ -45,6 +52,24 @@ class Logbook:
             self._parts.append(f"--- {title}\n{text}")
         return text
 
+    def read_link(self, title: str) -> str:
+        """As `read`, for the only link in the run's own KUBE32_HOME."""
+        links = records.folders()
+        return self.read(links[0] / control.LOG, title) if links else ""
+
+    def read_memory(self, port: Port) -> None:
+        """Call it before each reset."""
+        with suppress(UserError):
+            facts = cable.ask(port, "HEAP", "TASKS")
+            self.note_memory(facts["HEAP"], facts["TASKS"])
+
+    def close(self, port: Port, explain: Callable[[str], list[str]], say: Callable[[str], None]) -> None:
+        """Reads the board for the last time, and writes the files. Raises OSError."""
+        self.read_memory(port)
+        self.read_link("end")
+        for line in self.write(explain):
+            say(line)
+
     def note_crashes(self, lines: Iterable[str]) -> None:
         """Takes the crash records that the board has reported otherwise than on its console."""
         self._crash_records += [line for line in lines if _CRASH.search(line)]
@@ -74,6 +99,20 @@ class Logbook:
             _write(self.memory_file, json.dumps(figures, indent=2) + "\n")
             said.append(f"Least free heap and stack: {self.memory_file}")
         return said
+
+
+def explainer(image: Firmware, sha256: str) -> Callable[[str], list[str]]:
+    """What decodes a line of a crash. The symbols are read only if there is one."""
+
+    @cache
+    def load() -> Callable[[str], list[str]]:
+        try:
+            return decoding.of_image(image.source, sha256).explain
+        except UserError as error:
+            cause = f"not decoded: {error}"
+            return lambda _: [cause]
+
+    return lambda line: load()(line)
 
 
 def _content(file: Path) -> bytes:

@@ -1,9 +1,7 @@
 """One run of kube32-build conformance, from the build to the release of the board."""
 
-from collections.abc import Callable
-from contextlib import AsyncExitStack, suppress
+from contextlib import AsyncExitStack
 from dataclasses import replace
-from functools import cache
 
 from kube32.conformance import suite
 from kube32.conformance.errors import CannotRun, Skipped
@@ -12,13 +10,12 @@ from kube32.console.errors import UserError
 from kube32_build.conformance import cable, cluster, installing, workspace
 from kube32_build.conformance.cluster import blocking
 from kube32_build.conformance.installing import Request
-from kube32_build.conformance.logbook import Logbook
+from kube32_build.conformance.logbook import Logbook, explainer
 from kube32_build.conformance.ownership import NODE_NAME
-from kube32_build.device import decoding, identity
-from kube32_build.device.firmware import Firmware, check_has_flash
+from kube32_build.device import identity
+from kube32_build.device.firmware import check_has_flash
 from kube32_build.device.ports import Port
 from kube32_build.device.screen import Terminal
-from kube32_build.link import control, records
 
 
 class BoardRun:
@@ -66,63 +63,29 @@ class BoardRun:
 
         folder = stack.enter_context(workspace.created())
         stack.enter_context(workspace.as_home(folder))
-        stack.push_async_callback(blocking, self._release)
+        stack.push_async_callback(blocking, cable.release_or_tell, port, request.wait_s, self._screen.say)
         role = "the control plane" if cluster.is_control_plane(request.board) else "a worker"
         self._screen.say(f"Starting a temporary cluster with the board as {role}...")
         try:
             config = await cluster.start(request.board, port, folder, request.wait_s, stack)
         finally:
-            stack.push_async_callback(blocking, self._close_logbook, image)
-        await cluster.check_build(config, digest, request.wait_s)
-        self._read_console("start")
+            explain = explainer(image, request.sha256)
+            stack.push_async_callback(blocking, self._logbook.close, port, explain, self._screen.say)
+        await cluster.check_build(config, digest, request.wait_s, {NODE_NAME, cluster.PEER_NAME})
+        self._logbook.read_link("start")
         return suite.Cluster(config, finished=self._note, _reset=self._reset if can_reset else None)
 
     def _note(self, result: Result) -> None:
-        console = self._read_console(result.name)
+        console = self._logbook.read_link(result.name)
         if result.problems:
             result.console = console
         self._logbook.note_crashes(result.restarts)
 
     async def _reset(self, _: str) -> None:
-        await blocking(self._read_memory)
+        await blocking(self._logbook.read_memory, self._port)
         try:
             has_restarted = await blocking(cable.reset, self._port, self._request.wait_s)
         except UserError as error:
             raise CannotRun(f"cannot reset node {NODE_NAME}: {error}") from None
         if not has_restarted:
             raise Skipped("needs a port that can reset the board, and this board has ignored its RTS line")
-
-    def _read_console(self, title: str) -> str:
-        links = records.folders()  # the run's own KUBE32_HOME has at most one
-        return self._logbook.read(links[0] / control.LOG, title) if links else ""
-
-    def _read_memory(self) -> None:
-        with suppress(UserError):
-            facts = cable.ask(self._port, "HEAP", "TASKS")
-            self._logbook.note_memory(facts["HEAP"], facts["TASKS"])
-
-    def _close_logbook(self, image: Firmware) -> None:
-        self._read_memory()
-        self._read_console("end")
-        for line in self._logbook.write(self._explainer(image)):
-            self._screen.say(line)
-
-    def _explainer(self, image: Firmware) -> Callable[[str], list[str]]:
-        """The symbols are read only if there is a crash."""
-
-        @cache
-        def load() -> Callable[[str], list[str]]:
-            try:
-                return decoding.of_image(image.source, self._request.sha256).explain
-            except UserError as error:
-                cause = f"not decoded: {error}"
-                return lambda _: [cause]
-
-        return lambda line: load()(line)
-
-    def _release(self) -> None:
-        """A failure changes no verdict, because the next run recognizes the board."""
-        try:
-            cable.release(self._port, self._request.wait_s)
-        except UserError as error:
-            self._screen.say(f"Note: the board keeps this run's settings until the next run: {error}")

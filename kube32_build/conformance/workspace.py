@@ -54,10 +54,15 @@ def as_home(folder: Path) -> Iterator[None]:
             os.environ[_VARIABLE] = before
 
 
+def stop_links() -> None:
+    """Call it inside `as_home`."""
+    for record in records.all_records():
+        control.stop(record)
+
+
 def _remove(folder: Path) -> None:
     with as_home(folder):
-        for record in records.all_records():
-            control.stop(record)
+        stop_links()
     files.remove_tree(folder)
 
 

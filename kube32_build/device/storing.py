@@ -12,7 +12,7 @@ from kube32_build.device.console import Answer, Console, shown
 
 VERBS = (
     *("WIFI", "WIFIHEX", "LINK", "NAME", "API", "TOKEN", "ADDRESS"),
-    *("ROLE", "PLAIN", "BUDGET", "DISABLE", "BOARD", "TIME"),
+    *("ROLE", "PLAIN", "BUDGET", "DISABLE", "BOARD", "TIME", "TEST"),
 )
 ATTEMPTS = 6
 _SILENCES = 3

@@ -3,34 +3,21 @@
 Covers kube32_build/conformance.
 """
 
-import hashlib
 import shutil
 import signal
 import subprocess
-import sys
 from dataclasses import dataclass
 from pathlib import Path
 from xml.etree import ElementTree
 
 import pytest
 
+from tests.conformance import cabled
 from tests.conformance.support import processes_in
-from tests.conftest import BIN, SimCluster, node_program, own_port
+from tests.conftest import BIN, SimCluster, own_port
 from tests.patience import PATIENCE_S
 from tests.support.ports import bus
-from tests.support.ports.devices import Board, K32node
-from tests.unit.build.device import images
 
-# k32node reports the digest of its program, not of the image in the modeled flash. A link's default ports could
-# belong to a test that runs in parallel.
-COMMAND = """\
-from kube32_build.conformance import installing
-from kube32_build.link import records
-from kube32_build.main import main
-installing.digest_of = lambda image: {digest!r}
-records.free_numbers = lambda: {ports}
-main()
-"""
 WAITS = """\
 import asyncio, pathlib
 from kube32.conformance import pods
@@ -57,25 +44,17 @@ class Bench:
     folder: Path
 
     def plug(self, kind):
-        is_devkit = kind == "devkit"
-        options = ("--hardware", kind, "--profile", "board-psram" if is_devkit else "board")
-        node = K32node(node_program(), self.folder / "board", "tiny", *options)
-        self.kind, self.board = kind, Board(node, psram_mb=2 * is_devkit)
-        self.cable = self.usb.plug(self.board, bus.CH343 if is_devkit else bus.OWN_USB)
-        self.image = images.write(self.folder / "image", app_bytes=6000, components="control-plane")
+        self.kind = kind
+        self.board, self.cable, self.image = cabled.plug(self.usb, self.folder, kind)
 
     def command(self, *words, digest=""):
-        digest = digest or hashlib.sha256(node_program().read_bytes()).hexdigest()
-        script = COMMAND.format(digest=digest, ports=(own_port(), own_port(), own_port()))
         options = (
             f"--from={self.image}",
             f"--port={self.cable.by_path}",
             f"--junit={self.folder / 'report.xml'}",
         )
         return [
-            sys.executable,
-            "-c",
-            script,
+            *cabled.command("kube32_build.main", digest),
             "conformance",
             self.kind,
             *options,

@@ -9,10 +9,12 @@ from kube32.contract.devices import driver_module
 from kube32.page.module import prebuilt
 from kube32.rules import objects
 from kube32.sdk.compilers import c_compiler
+from kube32.testing.cabled import stand_ins
 from tests.conftest import ROOT
 
 BUILD = runpy.run_path(str(ROOT / "examples/build.py"))
-DRIVERS, OTHERS = BUILD["DRIVERS"], {BUILD["RULES"]: objects.module, BUILD["PAGE"]: prebuilt}
+DRIVERS = BUILD["DRIVERS"]
+OTHERS = {BUILD["RULES"]: objects.module, BUILD["PAGE"]: prebuilt, BUILD["STAND_IN"]: stand_ins.module}
 
 
 @pytest.fixture(scope="module", autouse=True)

@@ -51,6 +51,8 @@ TOOLS = {
 MAY_IMPORT = {name: set(SHARED[:at]) for at, name in enumerate(SHARED)} | {
     name: {*SHARED, *others.split()} for name, others in (CLUSTER | TOOLS).items()
 }
+# `test --port` flashes a board with the code of kube32-build. Nothing below the commands knows that.
+CROSSING = ("cli/port_options.py", "kube32_build.conformance.bench")
 BELOW_THE_COMMANDS = ("check", "testing", "deploy", "operations", "project")
 
 # The parts of kube32_build from the top, each with the packages of kube32 that it may import besides the shared ones.
@@ -168,6 +170,7 @@ def test_every_package_has_its_place_in_one_order():
 def test_a_package_imports_only_those_below_it(package):
     allowed = {("kube32", name) for name in (package, *MAY_IMPORT[package])}
     faults = [place for place, *part in own_imports(f"kube32.{package}") if tuple(part) not in allowed]
+    faults = [place for place in faults if not all(each in place for each in CROSSING)]
     assert not faults, "\n".join(faults)
 
 

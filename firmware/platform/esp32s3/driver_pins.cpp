@@ -122,6 +122,15 @@ class PinDriver final : public hardware::Pins {
         config.pull_down_en = gpio_pulldown_t(mode == PinMode::pull_down);
         gpio_config(&config);
     }
+    void set_pull(uint32_t pin, PinMode mode) override {
+        gpio_set_pull_mode(gpio_num_t(pin), mode == PinMode::pull_up     ? GPIO_PULLUP_ONLY
+                                            : mode == PinMode::pull_down ? GPIO_PULLDOWN_ONLY
+                                                                         : GPIO_FLOATING);
+    }
+    void set_grounded(uint32_t pin, bool is_grounded) override {
+        gpio_set_level(gpio_num_t(pin), 0);
+        gpio_set_direction(gpio_num_t(pin), is_grounded ? GPIO_MODE_INPUT_OUTPUT : GPIO_MODE_INPUT);
+    }
     void write(uint32_t pin, bool level) override { gpio_set_level(gpio_num_t(pin), level); }
     bool read(uint32_t pin) override { return gpio_get_level(gpio_num_t(pin)) != 0; }
     void delay_us(uint32_t us) override { esp_rom_delay_us(us); }

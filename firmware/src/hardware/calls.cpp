@@ -72,7 +72,7 @@ int32_t Call::gpio() {
         return drivers.gpio.set_pwm(pin, a[1], a[2]);
     }
     if (id == Id::esp32_gpio_write) {
-        drivers.seam.pins->write(pin, a[1] != 0);
+        drivers.gpio.write(pin, a[1] != 0);
         if (drivers.gpio.pwm(int32_t(pin)) != nullptr) {
             drivers.gpio.set_mode(pin, PinMode::output);
         }

@@ -120,6 +120,11 @@ Error Drivers::claim(const Request &request, Bits preferred, std::unique_ptr<Cla
     if (Error error = allocate(layout.offer, held, request, made, preferred)) {
         return error;
     }
+    if (const TestLease *lease = gpio.test_lease.get()) {
+        if (const Bits refused = made.pins & ~(made.channels << 1) & ~lease->allowed_pins) {
+            return Error::of(ErrorKind::refused, text::hardware::not_allowed, list_of(refused));
+        }
+    }
     Holding &holding = holdings.emplace_back(std::move(made));
     auto claim = std::make_unique<Claim>(*this, holding);
     if (Error error = open(holding)) {

@@ -45,7 +45,7 @@ struct Drivers {
     const Layout &layout;
     const Seam seam;
     const std::function<NodeStatus()> status;
-    Simulation *const simulation;
+    Simulation *simulation;
     Gpio gpio;
     I2c i2c;
     SingleWire single_wire;

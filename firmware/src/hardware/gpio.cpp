@@ -31,7 +31,7 @@ void Gpio::reset(Bits pins) {
             timeouts_.cancel(pin);
             set_mode(pin,
                      contains(layout_.pulled_up | layout_.input, pin) ? PinMode::pull_up : PinMode::input);
-            pins_->write(pin, false);
+            write(pin, false);
         }
     }
 }
@@ -44,11 +44,42 @@ void Gpio::set_mode(uint32_t pin, PinMode mode) {
     }
     pins_->set_mode(pin, modes_[pin] = mode);
     reconfigured_ |= bit(pin);
+    record_for_test(pin);
+    if (test_lease != nullptr && contains(test_lease->set_inputs, pin)) {
+        apply_test_input(pin);
+    }
+}
+
+void Gpio::write(uint32_t pin, bool level) {
+    pins_->write(pin, level);
+    latches_ = level ? latches_ | bit(pin) : latches_ & ~bit(pin);
+    record_for_test(pin);
+}
+
+void Gpio::record_for_test(uint32_t pin) {
+    if (test_lease == nullptr) {
+        return;
+    }
+    const Pwm *output = pwm(int32_t(pin));
+    const int32_t steady = contains(latches_, pin) ? int32_t(pwm_max_duty) : 0;
+    test_lease->record(pin, output != nullptr ? output->duty : is_output(pin) ? steady : -1);
+}
+
+// A resistor cannot cause a short circuit, whatever is wired to the pin. The board's own button has a
+// stronger one, and is known to connect its pin to ground.
+void Gpio::apply_test_input(uint32_t pin) {
+    const bool is_set = contains(test_lease->set_inputs, pin);
+    const bool is_high = contains(test_lease->high_inputs, pin);
+    if (contains(layout_.input, pin)) {
+        pins_->set_grounded(pin, is_set && !is_high);
+    } else {
+        pins_->set_pull(pin, !is_set ? modes_[pin] : is_high ? PinMode::pull_up : PinMode::pull_down);
+    }
 }
 
 void Gpio::set_output(uint32_t pin, bool level) {
     apply_timeout(pin);
-    pins_->write(pin, level);
+    write(pin, level);
     if (modes_[pin] != PinMode::output || pwm(int32_t(pin)) != nullptr) {
         set_mode(pin, PinMode::output);
     }
@@ -102,6 +133,7 @@ int32_t Gpio::set_pwm(uint32_t pin, uint32_t hz, uint32_t duty) {
         static_assert(pwm_max_duty <= UINT16_MAX);
         *output = {int8_t(pin), *timer, uint16_t(duty), hz};
         end_interrupts(pin);
+        record_for_test(pin);
     }
     return error;
 }
@@ -123,7 +155,7 @@ int32_t Gpio::set_timeout(uint32_t pin, bool level, uint32_t ms) {
 void Gpio::keep_level(uint32_t pin, std::optional<bool> level) {
     if (level) {
         timed_out_ |= bit(pin);
-        pins_->write(pin, *level);
+        write(pin, *level);
         if (pwm(int32_t(pin)) != nullptr) {
             set_mode(pin, PinMode::output);
         }

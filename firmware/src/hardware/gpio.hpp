@@ -3,6 +3,8 @@
 
 #include "timeouts.hpp"
 
+#include "kube32/hardware/test_lease.hpp"
+
 namespace kube32::hardware {
 
 class Gpio {
@@ -20,6 +22,8 @@ class Gpio {
     void set_mode(uint32_t pin, PinMode mode);
     PinMode mode(uint32_t pin) const { return modes_[pin]; }
     bool is_output(uint32_t pin) { return modes_[pin] == PinMode::output || pwm(int32_t(pin)) != nullptr; }
+    // Sets the output latch.
+    void write(uint32_t pin, bool level);
     // Drives a steady level.
     void set_output(uint32_t pin, bool level);
     int32_t set_pwm(uint32_t pin, uint32_t hz, uint32_t duty);
@@ -49,6 +53,10 @@ class Gpio {
     bool take_reconfigured(uint32_t pin);
     // On another task.
     void enforce_timeouts();
+    // Gives an input the level that a test has set, or else the resistor of its mode.
+    void apply_test_input(uint32_t pin);
+
+    std::unique_ptr<TestLease> test_lease; // null outside a test
 
   private:
     struct Counter {
@@ -68,6 +76,7 @@ class Gpio {
         return counters_[unit].pin >= 0 && contains(pins, uint32_t(counters_[unit].pin));
     }
     void keep_level(uint32_t pin, std::optional<bool> level);
+    void record_for_test(uint32_t pin);
 
     const Layout &layout_;
     Pins *pins_;
@@ -75,7 +84,7 @@ class Gpio {
     std::array<Pwm, pwm_outputs> pwm_;
     std::array<Counter, counter_units> counters_;
     Timeouts timeouts_;
-    Bits watched_ = 0, timed_out_ = 0, reconfigured_ = 0;
+    Bits latches_ = 0, watched_ = 0, timed_out_ = 0, reconfigured_ = 0;
 };
 
 // Makes a pin an output without a glitch.

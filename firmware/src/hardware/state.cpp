@@ -53,6 +53,9 @@ void describe_pin(Drivers &drivers, uint32_t pin, JsonText &state) {
     } else if (peripheral == nullptr && (is_held || contains(drivers.layout.input, pin))) {
         put_number(state, "level", drivers.seam.pins->read(pin));
     }
+    if (const TestLease *lease = drivers.gpio.test_lease.get()) {
+        put_number(state, "changes", lease->changes(pin));
+    }
     state.json.end_object();
 }
 
@@ -104,6 +107,10 @@ std::string Board::state() {
     state.put("board", layout().name);
     state.json.name("simulated");
     state.json.boolean(drivers.simulation != nullptr);
+    if (test_lease() != nullptr) {
+        state.json.name("test");
+        state.json.boolean(true);
+    }
     put_number(state, "change", drivers.change);
     state.json.name("pins");
     state.json.begin_array();

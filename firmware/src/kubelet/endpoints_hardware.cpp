@@ -4,6 +4,7 @@
 #include "query.hpp"
 #include "words.hpp"
 
+#include "kube32/formats/strings.hpp"
 #include "kube32/generated/messages_hardware.hpp"
 #include "kube32/hardware/board.hpp"
 #include "kube32/hardware/simulation.hpp"
@@ -40,6 +41,8 @@ async::Task<Error> serve_hardware(async::Loop &loop, hardware::Board &board, std
     }
     if (method == "POST" && path == "keys") {
         error = co_await board.type(body);
+    } else if (method == "PUT" && board.test_lease() != nullptr && consume(path, "pins/")) {
+        error = co_await board.set_test_input(path, body);
     } else if (models == nullptr) {
         error = Error::of(ErrorKind::conflict, text::hardware::not_simulated);
     } else if (method == "GET" && path == "screen" && board.layout().display.chip != hardware::Chip::none) {

@@ -14,6 +14,7 @@
 #include "saved_states.hpp"
 #include "sockets/pool.hpp"
 #include "speed.hpp"
+#include "test_end.hpp"
 
 #include "kube32/async/wait_for.hpp"
 #include "kube32/base/memory.hpp"
@@ -171,6 +172,9 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
         }
         if (!error && options_.memory_floor_bytes != 0) {
             tasks_.spawn(follow_pool());
+        }
+        if (options_.hardware != nullptr && options_.hardware->test_lease() != nullptr) {
+            tasks_.spawn(stop_pods_after_test(node_, registry_));
         }
         return error;
     }

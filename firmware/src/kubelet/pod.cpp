@@ -7,6 +7,7 @@
 #include "kube32/async/wait_for.hpp"
 #include "kube32/base/memory.hpp"
 #include "kube32/base/request_frame.hpp"
+#include "kube32/generated/hardware.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/names.hpp"
 #include "kube32/json/streamed.hpp"
@@ -186,7 +187,7 @@ void PodWorker::start() {
 // Init containers run one after the other, then the others start; not in a pod that is restored.
 async::Task<void> PodWorker::live() {
     if (node_.is_safe_boot) {
-        report_safe_boot();
+        report_waiting(hardware::reason_safe_boot, words(text::board::safe, unsigned(limits::board_crashes)));
         co_return;
     }
     if (needs_slot_) {

@@ -166,9 +166,9 @@ class PodWorker {
     // Waits while the node is at its limit of pods. False: the pod is stopping.
     async::Task<bool> claim_slot();
     Error try_claim();
-    // Waits while another pod holds a pin. False: the pod has failed or is stopping.
+    // Waits for a test's runner, and while another pod holds a pin. False: the pod has failed or is stopping.
     async::Task<bool> claim_hardware();
-    void report_safe_boot();
+    void report_waiting(std::string_view reason, std::string_view message);
     bool update_engine(); // in `record_`; returns whether it has changed
     bool is_misreported() const;
     void reconcile();

@@ -5,7 +5,9 @@
 #include "kube32/base/words.hpp"
 #include "kube32/formats/sha256.hpp"
 #include "kube32/generated/messages.hpp"
+#include "kube32/generated/messages_hardware.hpp"
 #include "kube32/hardware/board.hpp"
+#include "kube32/hardware/test_lease.hpp"
 #include "kube32/platform/files.hpp"
 #include "kube32/platform/system.hpp"
 
@@ -65,6 +67,10 @@ Error PodWorker::try_claim() {
 }
 
 async::Task<bool> PodWorker::claim_hardware() {
+    if (hardware::TestLease *lease = node_.hardware->test_lease(); lease && !lease->held.is_set()) {
+        report_waiting(hardware::reason_test_lease, text::hardware::awaits_runner.text);
+        co_await lease->held.wait();
+    }
     const bool needs_pins = hardware::request_of(pod_->whole()).needs_pins();
     for (std::string told;;) {
         if (needs_pins) {
@@ -100,11 +106,10 @@ async::Task<bool> PodWorker::claim_hardware() {
 }
 
 // A container that has completed keeps its status, or the next boot would run it again.
-void PodWorker::report_safe_boot() {
+void PodWorker::report_waiting(std::string_view reason, std::string_view message) {
     for (const auto &container : containers_) {
         if (container->record().terminated.empty() || container->record().exit_code != 0) {
-            container->wait(hardware::reason_safe_boot,
-                            words(text::board::safe, unsigned(limits::board_crashes)));
+            container->wait(reason, std::string(message));
         }
     }
     changed();

@@ -11,7 +11,9 @@
 #include "kube32/base/pod_pool.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/names.hpp"
+#include "kube32/hardware/board.hpp"
 #include "kube32/hardware/signal_calls.hpp"
+#include "kube32/hardware/test_lease.hpp"
 #include "kube32/platform/files.hpp"
 #include "kube32/platform/pod_clock.hpp"
 #include "kube32/platform/system.hpp"
@@ -107,7 +109,8 @@ uint64_t Run::unix_ms() {
     if (platform::VirtualTime *time = platform::virtual_time()) {
         time->note_clock_read(this);
     }
-    return platform::pod_unix_ms();
+    const hardware::TestLease *lease = settings_.board != nullptr ? settings_.board->test_lease() : nullptr;
+    return lease != nullptr ? lease->unix_ms() : platform::pod_unix_ms();
 }
 
 uint32_t Run::random() {

@@ -3,10 +3,12 @@
 import asyncio
 from contextlib import suppress
 from pathlib import Path
+from typing import Any
 
 import click
 
 from kube32.cli.options import PATH
+from kube32.cli.port_options import PortOptions, port_options
 from kube32.cli.reported_runs import until_signal, write_report
 from kube32.console.errors import UserError
 from kube32.console.shared_help import board_help
@@ -51,9 +53,11 @@ from kube32.formats.user_files import read_once
     metavar="SECONDS",
     help="Time limit for each step (default: timeout in test.yaml, or 30).",
 )
+@port_options
 @click.pass_context
 def run_test(
     context: click.Context,
+    /,
     folder: Path,
     board: str,
     junit: Path | None,
@@ -62,6 +66,7 @@ def run_test(
     no_simulator: bool = False,
     profile: bool = False,
     sanitize: bool = False,
+    **cable: Any,
 ) -> None:
     """Build a project and run its test.yaml in a temporary cluster.
 
@@ -87,6 +92,9 @@ def run_test(
             raise UserError("test creates its own cluster: omit --kubeconfig, --context and --namespace")
         if board and control_plane:
             raise UserError("give either --board or --control-plane")
+        cabling = PortOptions(**cable).cabling()
+        if no_simulator and cabling:
+            raise UserError("--port learns the project's pins from the simulator: omit --no-simulator")
         if no_simulator and not (board or control_plane):
             raise UserError("--no-simulator needs --board or --control-plane")
         if no_simulator and profile:
@@ -102,6 +110,7 @@ def run_test(
             no_simulator=no_simulator,
             costs=costs,
             sanitize=sanitize,
+            cabling=cabling,
         )
         return asyncio.run(until_signal(work))
 

@@ -1,4 +1,4 @@
-"""Turns the outputs of a user's driver off before it stops (in C++: controllers/devices/removal.cpp).
+"""Turns the outputs of a user's driver off before it stops (in C++: client/off_commands.cpp).
 
 The node releases pins by itself, but a part on a bus keeps its level.
 """

@@ -150,7 +150,7 @@ async def run(options: Options, results: list[Result]) -> None:
 
 def _named_cluster(options: Options) -> Cluster:
     power_cycle = (
-        partial(_power_cycle, options.power_cycle, options.timeout_s) if options.power_cycle else None
+        partial(run_power_cycle, options.power_cycle, options.timeout_s) if options.power_cycle else None
     )
     program = os.environ.get("KUBE32_K32NODE")
     cluster = options._cabled or Cluster(options.kubeconfig, options.context)
@@ -416,10 +416,12 @@ def _introduce(side: Side) -> None:
 
 
 async def _inject(command: str, timeout_s: float, *arguments: str) -> None:
-    await _power_cycle(f"{command} {shell.for_system_shell(arguments)}", timeout_s, "--fault")
+    await run_power_cycle(f"{command} {shell.for_system_shell(arguments)}", timeout_s, "--fault")
 
 
-async def _power_cycle(command: str, timeout_s: float, option: str = "--power-cycle") -> None:
+async def run_power_cycle(
+    command: str, timeout_s: float, option: str = "--power-cycle", limit_option: str = "--timeout"
+) -> None:
     """Errors do not repeat the command, which may contain a password."""
     process = await asyncio.create_subprocess_shell(
         command, stdin=asyncio.subprocess.DEVNULL, **processes.DETACHED
@@ -430,6 +432,8 @@ async def _power_cycle(command: str, timeout_s: float, option: str = "--power-cy
     except TimeoutError:
         processes.signal_group(process.pid, processes.KILL)
         await process.wait()
-        raise CannotRun(f"the {option} command did not finish within {timeout_s:g} s (--timeout)") from None
+        raise CannotRun(
+            f"the {option} command did not finish within {timeout_s:g} s ({limit_option})"
+        ) from None
     if process.returncode:
         raise CannotRun(f"the {option} command exited with status {process.returncode}")

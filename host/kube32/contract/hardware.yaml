@@ -9,6 +9,7 @@ names:
   device_wiring: DEVICE_WIRING          # variable of a Device's driver: its bus, address and pins, for messages
   device_abi: DEVICE_ABI                # variable of a Device's driver and of a pod with a bus: `abi_level`, because calling an unknown import traps
   reason_safe_boot: SafeBoot
+  reason_test_lease: WaitingForTestRunner
   reason_waiting: HardwareInUse
   reason_refused: CapabilityAdmissionFailed
 
@@ -27,6 +28,8 @@ limits:
   pwm_max_duty: 65535
   abi_level: 6               # the node has the host functions of release 0.6
   timeout_poll_ms: 90        # between a board's checks for k32_gpio_timeout
+  test_lease_ms: 10000       # without a renewal for this long, a board stops the pods of `kube32-cli test --port`
+  test_settle_ms: 30         # for an input to follow its pull resistor, also with a capacitor of 100 nF
   timeout_max_ms: 2073600000
   pulse_counters: 4          # pins that k32_pulse_count watches at once
   debounced_inputs: 8        # in addition to those

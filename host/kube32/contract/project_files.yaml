@@ -76,7 +76,7 @@ test:
       anyOf:
         - enum: [migrate, restart, power-cut, stop-control-plane, start-control-plane]
         - maxProperties: 1
-          fields:
+          fields: &steps
             request:
               doc: Sends an HTTP request to the program.
               type: [string, object]
@@ -189,3 +189,14 @@ test:
               doc: Turns a rotary encoder.
               required: [pins, steps]
               fields: {pins: {type: array, items: *pin}, steps: *whole, every: *duration}
+        - minProperties: 2
+          maxProperties: 2
+          required: [simulator-only]
+          fields:
+            <<: *steps
+            simulator-only: {<<: *flag, doc: Whether a physical board leaves the step out.}
+            migrate: &no_value {type: "null"}
+            restart: *no_value
+            power-cut: *no_value
+            stop-control-plane: *no_value
+            start-control-plane: *no_value

@@ -568,6 +568,14 @@ class Hardware:
         """\"{part}\" is not PART[:ADDRESS][@CHANNEL] or PART:PIN; the parts are {parts}"""
     def unknown_board(self, *, boards: object) -> str:
         """the supported board types are {boards}"""
+    def awaits_runner(self) -> str:
+        """the board runs pods only for kube32-cli test --port; K32_CMD:TEST: and a reboot end that"""
+    def no_test(self) -> str:
+        """the board has not booted for a test"""
+    def not_allowed(self, *, pins: object) -> str:
+        """the test may not drive GPIO {pins}: see --drive"""
+    def not_following(self, *, pin: object) -> str:
+        """GPIO {pin} did not follow the chip's pull resistor: it is an output, or is wired to something"""
     def floating(self, *, pin: object) -> str:
         """GPIO {pin} was read while floating"""
     def contention(self, *, pin: object) -> str:

@@ -44,6 +44,7 @@ FILE = "test.yaml"
 _FILE_BYTES = 1 << 20
 _URL_CHARACTERS = "/?&=%:@!$'()*+,;"
 STOP, START = "stop-control-plane", "start-control-plane"
+SIMULATOR_ONLY = "simulator-only"
 FAIL, CALL = "fail", "call"
 _FIELDS = ("steps", "setup", "hardware", "timeout", "strict", "worker", "secrets", "unmocked", "projects")
 _POD_HEADERS = ("Content-Type", "X-Request-Id")  # the API server's proxy removes Cookie
@@ -78,6 +79,8 @@ class Input:
     """These three are as in peers.Exchange."""
     connects: bool = False
     """Whether it connects a part otherwise than by a `plug` step."""
+    pins: tuple[int, ...] = ()
+    """The GPIOs whose level it sets."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -147,6 +150,8 @@ class Step:
     summary: str
     action: Action
     place: Place
+    is_simulator_only: bool = False
+    """Whether a physical board leaves it out."""
 
     @property
     def title(self) -> str:
@@ -269,10 +274,15 @@ def _entries(node: yaml.Node, what: str, known: Collection[str] | None = None) -
 
 
 def _step(node: yaml.Node, file: Path) -> Step:
+    is_simulator_only = False
     if isinstance(node, yaml.ScalarNode):
         kind, value = fields.text(node, "a step"), None
     else:
-        (kind, value), *others = _entries(node, "a step").items()
+        entries = _entries(node, "a step")
+        is_simulator_only = fields.flag(entries.pop(SIMULATOR_ONLY, None), SIMULATOR_ONLY, False)
+        if not entries:
+            raise error_at(node, f'{SIMULATOR_ONLY} belongs to a step: write it below one, without "- "')
+        (kind, value), *others = entries.items()
         if others and kind in (*_READERS, *_DISRUPTIONS):
             name, extra = others[0]
             advice = f'indent it below {kind}, or start a new step with "- "'
@@ -282,7 +292,7 @@ def _step(node: yaml.Node, file: Path) -> Step:
     if kind in _DISRUPTIONS:
         if value is not None:
             raise error_at(value, f"{kind} takes no value")
-        return Step(kind, Disruption(kind), place)
+        return Step(kind, Disruption(kind), place, is_simulator_only)
     if kind not in _READERS:
         known = (*_READERS, *_DISRUPTIONS)
         raise error_at(node, f"unknown step {quoted(kind)}; {suggestion(kind, known, 'steps')}")
@@ -294,7 +304,7 @@ def _step(node: yaml.Node, file: Path) -> Step:
         raise
     except UserError as error:
         raise error_at(value, str(error)) from None
-    return Step(f"{kind} {' '.join(summary.split()):.60}".rstrip(), action, place)
+    return Step(f"{kind} {' '.join(summary.split()):.60}".rstrip(), action, place, is_simulator_only)
 
 
 def _request(node: yaml.Node, _: Path) -> tuple[str, Action]:
@@ -337,7 +347,8 @@ def _type(node: yaml.Node, _: Path) -> tuple[str, Action]:
 def _press(node: yaml.Node, _: Path) -> tuple[str, Action]:
     names = fields.texts(node, "press")
     strokes = [actions.stroke_of(name) for name in names]
-    return " ".join(names), Input(partial(actions.press, strokes=strokes), is_wiring=False)
+    pins = (0,) if actions.BUTTON in strokes else ()
+    return " ".join(names), Input(partial(actions.press, strokes=strokes), is_wiring=False, pins=pins)
 
 
 def _pin(node: yaml.Node, _: Path) -> tuple[str, Action]:
@@ -351,7 +362,8 @@ def _pin(node: yaml.Node, _: Path) -> tuple[str, Action]:
         for pin, level in levels.items():
             await actions.drive_pin(board, int(pin), level)
 
-    return " ".join(f"{pin}={level}" for pin, level in levels.items()), Input(apply)
+    summary = " ".join(f"{pin}={level}" for pin, level in levels.items())
+    return summary, Input(apply, pins=tuple(map(int, levels)))
 
 
 def _set(node: yaml.Node, folder: Path) -> tuple[str, Action]:

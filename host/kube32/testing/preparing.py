@@ -12,6 +12,7 @@ from kube32.operations.source_lines import SourceLines
 from kube32.project.build import build_stripped
 from kube32.project.source import Project
 from kube32.testing import plan, run
+from kube32.testing.cabled.cable import Cabling
 from kube32.testing.costs import Costs
 from kube32.testing.history import waveforms
 
@@ -28,6 +29,7 @@ def prepare(
     no_simulator: bool = False,
     costs: Costs,
     sanitize: bool = False,
+    cabling: Cabling | None = None,
 ) -> Awaitable[None]:
     """Returns the run, which adds to `results` and `findings`. At most one of the two boards is given.
 
@@ -36,6 +38,8 @@ def prepare(
     project, chosen = Project(folder), board or control_plane
     steps = plan.read(folder / plan.FILE, plan.default_board(project))
     steps = replace(steps, timeout_s=timeout_s or steps.timeout_s)
+    if cabling:
+        chosen = chosen or steps.hardware
     hardware = _hardware_of(chosen, "--board" if board else "--control-plane") if chosen else steps.hardware
     neighbors = [
         replace(
@@ -59,7 +63,7 @@ def prepare(
     except OSError as error:
         raise UserError(f"{error.filename}: {error.strerror}") from None
     return run.Run(steps, folder, output, lines, results, findings, junit, no_simulator, costs).everywhere(
-        chosen, hardware, bool(control_plane)
+        chosen, hardware, bool(control_plane), cabling
     )
 
 

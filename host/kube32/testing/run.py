@@ -23,6 +23,8 @@ from kube32.operations.nodes.joining import invite
 from kube32.operations.source_lines import SourceLines
 from kube32.project.wanted import Wanted
 from kube32.testing import outside, screenshots
+from kube32.testing.cabled.board_test import BoardTest
+from kube32.testing.cabled.cable import Cabling
 from kube32.testing.cluster import NAME, WORKER, TemporaryCluster
 from kube32.testing.costs import Costs
 from kube32.testing.history import waveforms
@@ -35,6 +37,7 @@ from kube32.testing.timing.meeting import Meeting
 from kube32.testing.virtual_cluster import VirtualCluster
 
 SIDES = ("simulator", "firmware")
+_PHYSICAL = "board"  # the side that takes the firmware's place with --port
 _FAILURES = (UserError, ApiError, TransportError, TimeoutError)
 _LAST_INPUT_S = 0.3  # for the program to handle the input of the last step
 
@@ -69,9 +72,15 @@ class Run:
     _seen: dict[str, dict[int, Observation]] = field(default_factory=dict)
     _histories: dict[str, PinHistory] = field(default_factory=dict)
     _reported_hosts: set[tuple[str, str]] = field(default_factory=set)
+    _physical: BoardTest | None = None
 
-    async def everywhere(self, board: str, hardware: str, is_alone: bool = False) -> None:
-        """With `is_alone`, the board is its own control plane. Raises UserError if a cluster does not start."""
+    async def everywhere(
+        self, board: str, hardware: str, is_alone: bool = False, cabling: Cabling | None = None
+    ) -> None:
+        """With `is_alone`, the board is its own control plane, and with `cabling` a physical one.
+
+        Raises UserError if a cluster does not start.
+        """
         self._projects = read(self.folder, self.plan)
         subject = subject_of(self._projects, NAME, self.lines)  # fails before a cluster starts
         subject.check(self.plan)
@@ -86,7 +95,10 @@ class Run:
         sides = [
             _Side("simulator", [], WORKER, pins) if is_worker else _Side("simulator", [*second, *pins], NAME)
         ]
-        if is_alone:
+        if cabling:
+            cable = cabling.cable_for(board, self.output)
+            self._physical = BoardTest(cable, cabling.allowed_pins, self.plan, subject, is_alone=is_alone)
+        elif is_alone:
             needs_mocks = outside.needs_mocks(self.plan, subject._projects)
             second *= self.plan.first(lambda action: action == Disruption("migrate")) is not None
             sides.append(
@@ -108,8 +120,10 @@ class Run:
                     group.create_task(self._on(side, meeting))
         except ExceptionGroup as errors:
             raise errors.exceptions[0] from None
-        if len(sides) == len(SIDES):
-            self._compare()
+        if self._physical:
+            await self._on_physical(self._physical)
+        elif len(sides) == len(SIDES):
+            self._compare(SIDES[1])
         if len(self._histories) == len(SIDES):
             self._compare_pins()
 
@@ -121,6 +135,22 @@ class Run:
             if isinstance(nodes, VirtualCluster):
                 history = self._histories[side.name] = nodes.history()
                 waveforms.save(history, waveforms.stem_for(side.name, self.output, self.junit))
+
+    async def _on_physical(self, board: BoardTest) -> None:
+        """It follows the simulator's run, which shows the pins that the project needs."""
+        if not board.has_consent:
+            self._report(Result(f"{_PHYSICAL}/deploy", skipped="the simulator has not deployed the project"))
+            return
+        self._projects = board.with_stand_ins(self._projects)
+        try:
+            async with await board.flash() as nodes:
+                await self._start(nodes, _Side(_PHYSICAL, [], board.cable.node))
+        except UserError as error:  # kube32-build has further exit codes
+            raise UserError(str(error)) from None
+        finally:
+            if problems := await board.cable.problems():
+                self._report(Result(f"{_PHYSICAL}/end of the test", problems=problems))
+        self._compare(_PHYSICAL)
 
     async def _start(self, nodes: TemporaryCluster, side: _Side) -> None:
         if side.name == SIDES[0]:
@@ -169,6 +199,7 @@ class Run:
             _homes=subject._homes,
             _neighbors=boards,
             _host_ports=subject._host_ports,
+            stand_ins=self._physical.stand_ins if self._physical and side.name == _PHYSICAL else None,
         )
         by_device = subject.devices.keys() - PARTS.keys()
         try:
@@ -187,6 +218,7 @@ class Run:
     async def _through(self, steps: Steps, subject: Subject, side: str) -> None:
         seen = self._seen[side] = {}
         has_failed = False
+        physical = self._physical if side == _PHYSICAL else None
         for number, step in enumerate([*self.plan.setup, None, *self.plan.steps], -len(self.plan.setup) - 1):
             title = step.title if step else "deploy"
             result = Result(f"{side}/{title}")
@@ -198,6 +230,10 @@ class Run:
                 result.skipped = "the board is its own control plane"
                 self._report(result)
                 await steps.nodes.time.align(after_start=True)
+                continue
+            if step and physical and step.is_simulator_only:
+                result.skipped = "it is simulator-only"
+                self._report(result)
                 continue
             begun = time.monotonic()
             steps.begin(title)
@@ -219,8 +255,12 @@ class Run:
                     result.problems += await steps.log_tail()
                     await self._add_incidents(steps, result)
             result.warnings = [*result.warnings, *self.costs.collect(side, step)]
+            if physical:
+                has_failed |= await physical.add_to(result, is_deploy=step is None)
             result.seconds = time.monotonic() - begun
             self._report(result)
+            if self._physical and not (step or physical or has_failed):
+                await self._physical.check_pins(steps.cluster, steps.node)
         if not has_failed:
             await asyncio.sleep(_LAST_INPUT_S)
             result = Result(f"{side}/exceptions and restarts")
@@ -258,9 +298,9 @@ class Run:
             else:
                 result.warnings.append(message)
 
-    def _compare(self) -> None:
+    def _compare(self, other: str) -> None:
         for number, step in enumerate(self.plan.steps):
-            simulator, firmware = (self._seen[side].get(number) for side in SIDES)
+            simulator, firmware = (self._seen[side].get(number) for side in (SIDES[0], other))
             if simulator is None or firmware is None:
                 continue
             result = Result(f"comparison/{step.title}")
@@ -273,7 +313,7 @@ class Run:
                 result.problems = [
                     "the responses differ",
                     f"simulator: {simulator!s}",
-                    f"firmware:  {firmware!s}",
+                    f"{other + ':':10} {firmware!s}",
                 ]
             self._report(result)
 
@@ -321,5 +361,7 @@ async def _deploy(steps: Steps, subject: Subject) -> None:
     parts = [part for device in subject.devices.values() for part in simulated_parts.parts_of(device)]
     if subject.has_code and parts:  # those that `deploy` plugs would not return after a power cut
         await steps.plug_devices()
+    if steps.stand_ins:
+        await steps.stand_ins.upload(steps.cluster)
     await subject.send(steps.cluster)
     await steps.started()

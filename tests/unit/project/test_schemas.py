@@ -121,9 +121,10 @@ def test_the_fields_of_a_test_are_those_of_its_reader(tmp_path):
             plan.read(write(tmp_path, {"test.yaml": text}) / "test.yaml")
         return set(re.findall(r"[\w-]+", str(refusal.value).partition("the fields are")[2]))
 
-    words, mappings = SCHEMAS["test"]["definitions"]["step"]["anyOf"]
+    words, mappings, marked = SCHEMAS["test"]["definitions"]["step"]["anyOf"]
     steps = mappings["properties"]
     assert ({*words["enum"]}, steps.keys()) == ({*plan._DISRUPTIONS}, plan._READERS.keys())
+    assert marked["properties"].keys() == {*words["enum"], *steps, plan.SIMULATOR_ONLY}
     assert listed("x: 1") == SCHEMAS["test"]["properties"].keys()
     for name, step in steps.items():
         assert listed(f"steps: [{name}: {{x: 1}}]") == step.get("properties", {}).keys(), name

@@ -11,6 +11,7 @@
 namespace kube32::hardware {
 
 class Simulation;
+class TestLease;
 struct Drivers;
 struct Holding;
 
@@ -100,6 +101,16 @@ class Board {
     void note_change();
     // Waits until each key is queued. A simulated board gets them through its keyboard's model.
     async::Task<Error> type(std::string_view codes);
+
+    // --- `kube32-cli test --port` ---
+    // From now on, pods get no other pins than these, except as ADC inputs.
+    void begin_test(Bits allowed_pins);
+    // nullptr unless a test has begun.
+    TestLease *test_lease() const;
+    // Pulls an input `low` or `high`, or leaves it `open`. It is an error if the level does not follow.
+    async::Task<Error> set_test_input(std::string_view number, std::string_view level);
+    // Releases those inputs, and turns the LED off. Call it after the pods have stopped.
+    async::Task<void> end_test();
 
     // --- the console ---
     Error queue_keys(std::string_view codes);

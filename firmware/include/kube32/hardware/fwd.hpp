@@ -9,6 +9,7 @@ class CardSlot;
 class SlotCard;
 class Claim;
 class SignalCalls;
+class TestLease;
 struct NodeStatus;
 
 } // namespace kube32::hardware

@@ -21,6 +21,10 @@ enum class PinMode : uint8_t { input, output, pull_up, pull_down };
 class Pins {
   public:
     virtual void set_mode(uint32_t pin, PinMode mode) = 0;
+    // These two keep an input's interrupts. The first changes only its resistor; the second connects it to
+    // ground, as a button does.
+    virtual void set_pull(uint32_t pin, PinMode mode) = 0;
+    virtual void set_grounded(uint32_t pin, bool is_grounded) = 0;
     // Sets the output latch, also of an input.
     virtual void write(uint32_t pin, bool level) = 0;
     virtual bool read(uint32_t pin) = 0;

@@ -47,6 +47,9 @@ struct gpio_config_t {
 esp_err_t gpio_config(const gpio_config_t *config);
 esp_err_t gpio_set_level(gpio_num_t pin, uint32_t level);
 esp_err_t gpio_pullup_en(gpio_num_t pin);
+enum gpio_pull_mode_t { GPIO_PULLUP_ONLY, GPIO_PULLDOWN_ONLY, GPIO_FLOATING = 3 };
+esp_err_t gpio_set_pull_mode(gpio_num_t pin, gpio_pull_mode_t pull);
+esp_err_t gpio_set_direction(gpio_num_t pin, gpio_mode_t mode);
 int gpio_get_level(gpio_num_t pin);
 enum gpio_int_type_t { GPIO_INTR_POSEDGE = 1, GPIO_INTR_NEGEDGE, GPIO_INTR_ANYEDGE };
 esp_err_t gpio_set_intr_type(gpio_num_t pin, gpio_int_type_t type);

@@ -2,6 +2,8 @@
 
 #include "kube32/api/device_reports.hpp"
 #include "kube32/api/formats/devices.hpp"
+#include "kube32/client/api.hpp"
+#include "kube32/client/off_commands.hpp"
 #include "kube32/formats/strings.hpp"
 #include "kube32/generated/api_devices.hpp"
 #include "kube32/generated/events.hpp"
@@ -26,41 +28,9 @@ struct Outcome {
     uint32_t timeout_ms = 0;
 };
 
-// The commands that turn a driver's outputs off, by the output's name. Each has a `path` and a `body`.
-Value off_commands(const Value &description, const Value &report, Outcome &outcome) {
-    Value commands;
-    // A block, so that nothing turns the output on again before the driver stops.
-    const auto add = [&](std::string_view name, const Value &plain) {
-        const bool is_named = description["outputs"].contains(name);
-        const bool takes_block = is_named || (name == "on" && report.has("manual_at"));
-        commands.set(name, make_json("{path:$,body:$}", is_named ? cat("outputs/", name) : std::string(),
-                                     takes_block ? Value::wrap(devices::removal_block) : plain));
-    };
-    const Value &cover = description.at("entities.state");
-    if (cover.is("type", "cover") && !cover.has("category")) {
-        const bool may_move = !WordList(devices::removal_resting).has(report.str("readings.state"));
-        const bool may_be_door = !cover["class"] || WordList(devices::removal_doors).has(cover.str("class"));
-        if (may_be_door || !description["actions"].find("action", "stop")) {
-            if (may_move) {
-                outcome.add("the cover", text::devices::not_stopped.text, 0);
-            }
-        } else if (may_move || description["outputs"].contains("state")) {
-            add("state", make_json("{action:'stop'}"));
-        }
-    }
-    for (const Member &member : description["actions"].find("action", "set")) {
-        const std::string_view name = member.key();
-        const Value &entity = description["entities"][name];
-        const bool is_switched = WordList(devices::removal_switched).has(entity.str("type"));
-        if (name == "on" || (is_switched && !entity.has("category"))) {
-            add(name, make_json("{action:'set',$:false}", name));
-        } else if (entity.is("type", "climate")) {
-            add(name, make_json("{action:'set',$:'off'}", name));
-        } else if (!entity && report["readings"][name] == true) {
-            outcome.add(name, text::devices::undeclared.text, 0);
-        }
-    }
-    return commands;
+// Anything but an object counts as an empty one. nullptr if memory is short.
+client::ObjectPtr readable(const Value &json) {
+    return client::Object::read(json.is_object() ? json.dump() : "{}");
 }
 
 async::Task<void> turn_off(Cluster &cluster, const Value &pod, Outcome &outcome) {
@@ -69,21 +39,29 @@ async::Task<void> turn_off(Cluster &cluster, const Value &pod, Outcome &outcome)
     if (!description.is_server_error()) {
         co_await request_from_pod(cluster, pod, "", {}, report);
     }
-    if (!report.status) {
+    const client::ObjectPtr described = readable(description.json), reported = readable(report.json);
+    if (!report.status || described == nullptr || reported == nullptr) {
         outcome.add(text::devices::any_output.text, text::devices::unresponsive.text,
                     devices::removal_unresponsive_ms);
         co_return;
     }
-    const Value commands = off_commands(description.json, report.json, outcome);
-    for (const Member &command : commands) {
-        const std::string body = command["body"].dump();
+    const auto commands = client::off_commands(described->whole(), reported->whole());
+    for (const client::OffCommand &command : commands) {
+        if (!command.problem.empty()) {
+            outcome.add(command.output, command.problem, 0);
+        }
+    }
+    for (const client::OffCommand &command : commands) {
+        if (!command.problem.empty()) {
+            continue;
+        }
         PodResponse response;
-        co_await request_from_pod(cluster, pod, command.str("path"), body, response);
+        co_await request_from_pod(cluster, pod, command.path, command.body, response);
         const Value &result = response.json;
         if (!result["ok"].is_bool()) {
-            outcome.add(command.key(), text::devices::unresponsive.text, devices::removal_unresponsive_ms);
+            outcome.add(command.output, text::devices::unresponsive.text, devices::removal_unresponsive_ms);
         } else if (!result["ok"] && !(response.status == 200 && result["output"].is_object())) {
-            outcome.add(command.key(), first_chars(result.str("error"), devices::report_message_chars),
+            outcome.add(command.output, first_chars(result.str("error"), devices::report_message_chars),
                         devices::removal_failing_ms);
         }
     }

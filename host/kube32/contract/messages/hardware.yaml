@@ -41,6 +41,12 @@ many_parts:     "a board may have at most {limit} parts"
 bad_parts:      "\"{part}\" is not PART[:ADDRESS][@CHANNEL] or PART:PIN; the parts are {parts}"
 unknown_board:  "the supported board types are {boards}"
 
+# A board during `kube32-cli test --port`.
+awaits_runner:  "the board runs pods only for kube32-cli test --port; K32_CMD:TEST: and a reboot end that"
+no_test:        "the board has not booted for a test"
+not_allowed:    "the test may not drive GPIO {pins}: see --drive"
+not_following:  "GPIO {pin} did not follow the chip's pull resistor: it is an output, or is wired to something"
+
 # Warnings of a simulated board.
 floating:       "GPIO {pin} was read while floating"
 contention:     "GPIO {pin} is an output but is also driven externally"

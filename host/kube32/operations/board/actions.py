@@ -21,7 +21,7 @@ from kube32.operations.board.pin_conditions import PinCondition
 LEVELS = {"0": "low", "1": "high", "low": "low", "high": "high"}
 PART_FILES = (".yaml", ".yml")
 _PART_FILE_BYTES = 1 << 16
-_BUTTON = b"G0"
+BUTTON = b"G0"
 
 
 def codes_of(text: str) -> bytes:
@@ -35,7 +35,7 @@ def codes_of(text: str) -> bytes:
 def stroke_of(key: str) -> bytes:
     """The argument of `press` for a key name such as a, Up or Ctrl+Shift+s."""
     if key.lower() == "g0":
-        return _BUTTON
+        return BUTTON
     bits = {name.lower(): bit for name, bit in MODIFIER_BITS.items()}
     held, rest = 0, key
     while (parts := rest.partition("+"))[2] and parts[0].lower() in bits:
@@ -53,7 +53,7 @@ def stroke_of(key: str) -> bytes:
 async def press(remote: RemoteBoard, strokes: Sequence[bytes]) -> None:
     """Presses and releases keys."""
     for stroke in strokes:
-        if stroke != _BUTTON:
+        if stroke != BUTTON:
             await remote.press(stroke)
             continue
         for level in ("low", "open"):

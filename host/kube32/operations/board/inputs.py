@@ -17,7 +17,7 @@ async def set_readings(board: RemoteBoard, device: Obj, values: Mapping[str, str
     """Values are as the Device reports them, after its calibration. Raises UserError, ApiError."""
     spec, name, described = spec_of(device), name_of(device), known(device)
     driver = "" if spec.get("image") else spec["driver"]
-    measured = dict(_uncalibrated(spec, reading, value) for reading, value in values.items())
+    measured = dict(uncalibrated(spec, reading, value) for reading, value in values.items())
     if driver == "chip-temp":
         await actions.set_values(board, "chip", measured)
     elif driver == "analog" and measured.keys() == {"voltage_v"}:
@@ -45,7 +45,7 @@ async def set_readings(board: RemoteBoard, device: Obj, values: Mapping[str, str
         await actions.set_values(board, part, measured)
 
 
-def _uncalibrated(spec: Obj, reading: str, value: str) -> tuple[str, str]:
+def uncalibrated(spec: Obj, reading: str, value: str) -> tuple[str, str]:
     """The measured reading and its value."""
     for source, entry in spec.get("calibration", {}).items():
         if entry.get("name", source) == reading:

@@ -21,7 +21,7 @@ from kube32.contract.hardware import PARTS
 from kube32.model.names import is_dns_label
 from kube32.model.objects import Obj, name_of, node_of, spec_of, status_of
 from kube32.operations.board import actions
-from kube32.operations.board.inputs import BOOLEANS, _uncalibrated, set_target
+from kube32.operations.board.inputs import BOOLEANS, set_target, uncalibrated
 
 _TEXT_UNITS = ("text", "str", "string", "uid")
 _DONE = "the part is simulated"  # as in _driver_simulation.py
@@ -44,7 +44,7 @@ async def measure(
     remote = RemoteDevice(cluster.client, {"metadata": {"namespace": cluster.namespace, "name": target}})
     description, readings = await remote.description(), {}
     units = description["readings"]
-    for name, value in (_uncalibrated(spec_of(devices[target]), *pair) for pair in values.items()):
+    for name, value in (uncalibrated(spec_of(devices[target]), *pair) for pair in values.items()):
         if name not in units:
             raise UserError(f"{target}: give one of its readings: {', '.join(map(ascii, units))}")
         if name == "on" and name in description["actions"].get("set", ()):
@@ -87,7 +87,8 @@ async def _tell(cluster: Cluster, board: RemoteBoard, name: str, change: bool | 
     from kube32.operations import python_pods
     from kube32.operations import repl as operations_repl  # slow to import
 
-    if not (await board.state()).get("simulated"):
+    state = await board.state()
+    if not (state.get("simulated") or state.get("test")):
         raise UserError(f"the Device {name} is on a physical board, whose parts cannot be simulated", 1)
     text = json.dumps(change, ensure_ascii=False)
     statement = f"__import__('kube32').driver._simulate({text!a})"

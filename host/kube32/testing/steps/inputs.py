@@ -13,6 +13,7 @@ from kube32.contract.hardware import PARTS
 from kube32.model.objects import Obj, spec_of
 from kube32.operations.board import actions, buttons, simulation
 from kube32.operations.devices import readings_text
+from kube32.testing.cabled.stand_ins import StandIns
 from kube32.testing.device_steps import Click
 from kube32.testing.not_yet import NotYet
 from kube32.testing.plan import Input
@@ -29,7 +30,8 @@ _Change = Mapping[str, str] | bool
 class Inputs:
     """After a restart, `restore` and `tell_drivers` give each input its last state."""
 
-    def __init__(self, test: Context, devices: Devices) -> None:
+    def __init__(self, test: Context, devices: Devices, stand_ins: StandIns | None) -> None:
+        self._stand_ins = stand_ins
         self._test = test
         self._devices = devices
         self._board = RemoteBoard(test.cluster.client, test.node)
@@ -43,6 +45,8 @@ class Inputs:
         """Whether a step has connected a part, which is missing for a moment after a restart."""
 
     async def apply(self, action: Input) -> None:
+        if await self._change_stand_in(action.part, action.plugs):
+            return
         is_device = action.part in self._test.devices and not (action.plugs and action.part in PARTS)
         if is_device:
             await self.change(action.part, action.plugs)
@@ -59,6 +63,8 @@ class Inputs:
 
     async def change(self, target: str, change: _Change) -> None:
         """A change for a Python Device waits until its driver runs."""
+        if await self._change_stand_in(target, change):
+            return
         board = self._wiring.board(self._devices.node_of(target))
         if not await simulation.is_python_device(board, target, self._test.devices):
             await self.apply(Input(lambda _: self._simulate(target, change)))
@@ -74,6 +80,8 @@ class Inputs:
 
     async def tell_drivers(self) -> None:
         """Gives the Python drivers the state of their parts, once after each start."""
+        if self._stand_ins:
+            await self._test.until(partial(self._stand_ins.restore, self._test.cluster), STARTS_S)
         if self._are_drivers_told:
             return
         for name, is_plugged in self._plugged.items():
@@ -110,11 +118,20 @@ class Inputs:
     async def restore(self) -> None:
         """Sets the inputs of the boards after a restart. The Python drivers have restarted too."""
         await self._wiring.restore()
+        if self._stand_ins:
+            self._stand_ins.note_restart()
         self._are_drivers_told = False
 
     async def close(self) -> None:
         """Ends the streams."""
         await self._streams.close()
+
+    async def _change_stand_in(self, target: str, change: _Change) -> bool:
+        """Returns whether a stand-in on a physical board has taken the change."""
+        if not (self._stand_ins and self._stand_ins.resolve(target, change)):
+            return False
+        await self._test.until(partial(self._stand_ins.change, self._test.cluster, target, change))
+        return True
 
     async def _tell_driver(self, name: str, change: _Change) -> None:
         await self._test.until(partial(self._devices.report, name), STARTS_S)

@@ -13,6 +13,8 @@ from kube32.client.cluster import Cluster
 from kube32.model.objects import Obj
 from kube32.operations.board import actions
 from kube32.operations.source_lines import SourceLines
+from kube32.testing.cabled.stand_ins import StandIns
+from kube32.testing.cabled.stays import Stays
 from kube32.testing.cluster import TemporaryCluster
 from kube32.testing.device_steps import Click, Expect, Operate
 from kube32.testing.host_ports import Clients
@@ -68,6 +70,7 @@ class Steps:
     """The boards beside `node`."""
     _host_ports: dict[str, int] = field(default_factory=dict)
     """As in Subject."""
+    stand_ins: StandIns | None = None
 
     def __post_init__(self) -> None:
         bypass = Bypass(self.cluster.client.transport)
@@ -97,7 +100,7 @@ class Steps:
         self._clients = Clients(self._host_ports)
         self._workload = Workload(test, self._rules.values(), shares_name=self._shares_name)
         self._devices = Devices(test, self._homes)
-        self._inputs = Inputs(test, self._devices)
+        self._inputs = Inputs(test, self._devices, self.stand_ins)
         self._disruptions = Disruptions(
             test, self._workload, self._inputs, self._clients, self._neighbors, self.started
         )
@@ -150,6 +153,9 @@ class Steps:
                 await self._sleep(length_ms / 1000)
             case Advance(length_ms, condition) if condition and self._virtual:
                 await self._virtual.keep(condition, length_ms)
+            case Advance(length_ms, condition) if condition:
+                stays = Stays(self._board, self.devices, self.monitor, self._devices.expect)
+                await stays.keep(condition, length_ms)
             case Click():
                 await self._inputs.click(action)
             case Operate():

@@ -182,6 +182,19 @@ void Wires::set_mode(uint32_t pin, PinMode mode) {
     update_probe(pin);
 }
 
+void Wires::set_pull(uint32_t pin, PinMode mode) {
+    const uint64_t now_us = advance();
+    if (pins.at(pin).mode != PinMode::output) {
+        pins[pin].mode = mode == PinMode::output ? PinMode::input : mode;
+        note_edge(pin, now_us);
+        interrupts::raise(interrupts::input);
+    }
+}
+
+void Wires::set_grounded(uint32_t pin, bool is_grounded) {
+    drive(pin, is_grounded ? std::optional(false) : std::nullopt);
+}
+
 void Wires::update_probe(uint32_t pin) {
     const Pin &state = pins[pin];
     std::optional<uint32_t> duty = state.duty;

@@ -66,6 +66,8 @@ class Wires final : public Pins, public Thermometer, public EdgeInputs {
     void drive(uint32_t pin, std::optional<bool> outside, const std::optional<Train> &train = {});
 
     void set_mode(uint32_t pin, PinMode mode) override;
+    void set_pull(uint32_t pin, PinMode mode) override;
+    void set_grounded(uint32_t pin, bool is_grounded) override;
     void write(uint32_t pin, bool level) override;
     bool read(uint32_t pin) override;
     void delay_us(uint32_t us) override { settled_us += us; }
