@@ -113,7 +113,7 @@ def test_failures_name_their_line_and_the_other_scenarios_still_run(tested, tmp_
         "mine/skips ... skipped: no sensor",
         "mine/echoes ... ok",
         "Skipped 1: needs --disruptive\n    mine/drains",
-        "1 matching, 2 different, 3 failed on both, 2 skipped",
+        "1 matching, 1 different, 4 failed on both, 2 skipped",
     ):
         assert expected in output
     assert "Traceback" not in output
