@@ -10,6 +10,7 @@ from kube32.project import folder
 from kube32.project.manifests import PodFlags
 from tests.conftest import ROOT
 from tests.devices.rig import Driver
+from tests.unit.python.http_rig import OpenCalls
 
 EXAMPLE = ROOT / "examples/python/dew-point"
 REPORT = {
@@ -20,10 +21,23 @@ REPORT = {
 }
 
 
-class Caller(Driver):
+class Caller(Driver, OpenCalls):
     """Its calls return `peer_report`."""
 
     peer_report = b'{"ok": false, "error": "no reading yet"}'
+
+    def answer(self, _exchange):
+        return [b"HTTP/1.1 200 OK\r\nContent-Type: application/json\r\n\r\n" + self.peer_report, b""]
+
+    def host(self, name, signature):
+        usual = super().host(name, signature)
+        if name == "k32_env_get":
+            return lambda *a: 1 if self.announces(self.text(*a[:2])) else usual(*a)
+        return getattr(self, name) if hasattr(OpenCalls, name) else usual
+
+
+class CallerOnOldNode(Caller):
+    answer = None
 
     def host(self, name, signature):
         return self._http_call if name == "k32_http_call" else super().host(name, signature)
@@ -36,12 +50,12 @@ class Caller(Driver):
         return 200
 
 
-@pytest.mark.parametrize("seed", [0, 1, 7])
-def test_the_dew_point_example_keeps_reading(seed):
+@pytest.mark.parametrize(("seed", "kind"), [(0, Caller), (1, Caller), (7, Caller), (1, CallerOnOldNode)])
+def test_the_dew_point_example_keeps_reading(seed, kind):
     chance = random.Random(seed)
     spec = folder.read(EXAMPLE, "", PodFlags()).devices[1]["spec"]
     memory = int(spec["memory"].removesuffix("Ki")) << 10
-    device = Caller("dew", code=spec["python"].encode(), memory=memory)
+    device = kind("dew", code=spec["python"].encode(), memory=memory)
     device.run(seed % 3)
     device.peer_report = json.dumps(REPORT).encode()
     for _ in range(200):

@@ -208,6 +208,9 @@ async::Task<void> ApiServer::refuse_malformed(net::Exchange &exchange, uint32_t 
 }
 
 bool ApiServer::ends_with_client(const net::RequestHead &head) const {
+    if (head.target.starts_with(names::path_egress)) { // an abandoned call frees its slot
+        return contains(head.target, "&head=");
+    }
     if (!contains(head.target, "watch") && !contains(head.target, "/log") &&
         !contains(head.target, "/proxy")) {
         return false;

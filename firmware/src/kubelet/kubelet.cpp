@@ -248,7 +248,8 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
     }
     int32_t subscribers(std::string_view space, std::string_view topic) override;
     async::Task<int32_t> ask_service(std::string space, std::string pod, wasm::ServiceCall call,
-                                     uint32_t wait_ms, std::string &body) override;
+                                     proxy::Transfer &transfer, uint32_t wait_ms,
+                                     std::string &cause) override;
     proxy::ServiceLinks service_variables(std::string_view space) override {
         return services_.table().environment(space);
     }
@@ -375,7 +376,8 @@ async::Task<void> Kubelet::State::send_event(std::string space, std::string uid,
 }
 
 async::Task<int32_t> Kubelet::State::ask_service(std::string space, std::string pod, wasm::ServiceCall call,
-                                                 uint32_t wait_ms, std::string &body) {
+                                                 proxy::Transfer &transfer, uint32_t wait_ms,
+                                                 std::string &cause) {
     const PodPtr asks = registry_.find(space, pod);
     if (asks == nullptr) {
         co_return abi::K32_ERR_HOSTUNREACH;
@@ -384,7 +386,8 @@ async::Task<int32_t> Kubelet::State::ask_service(std::string space, std::string 
         !std::exchange(has_warned_of_plaintext_, true)) {
         events_.tell_of_node(events::PlaintextEgress);
     }
-    const int32_t status = co_await services_.ask(asks, call, wait_ms, body);
+    services_.outside_calls().has_tls = options_.proof.empty();
+    const int32_t status = co_await services_.ask(asks, call, transfer, wait_ms, cause);
     co_return status;
 }
 

@@ -9,6 +9,7 @@
 #include "kube32/async/wait_for.hpp"
 #include "kube32/base/memory.hpp"
 #include "kube32/base/pod_pool.hpp"
+#include "kube32/base/time.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/names.hpp"
 #include "kube32/hardware/board.hpp"
@@ -85,7 +86,11 @@ RequestPort *Run::request_port() const {
 
 bool Run::owes_response() const {
     const bool may_continue = !is_frozen() && !holds(fence) && !interrupted_;
-    return may_continue && request_port() != nullptr && request_port()->has_open_request(awaited_since_ms_);
+    return may_continue && (has_socket_request() || awaits_call());
+}
+
+bool Run::has_socket_request() const {
+    return request_port() != nullptr && request_port()->has_open_request(awaited_since_ms_);
 }
 
 bool Run::owes_stop_call() const {
@@ -123,7 +128,7 @@ uint32_t Run::random() {
 }
 
 std::optional<std::string_view> Run::env(std::string_view name) {
-    return environment_.find(name);
+    return name == names::variable_http_open ? "1" : environment_.find(name);
 }
 
 std::string Run::guards() {
@@ -254,8 +259,7 @@ async::Task<bool> Run::freeze(Holder holder, uint64_t timeout_ms) {
     if (!is_frozen()) {
         co_await async::wait_for(loop_, rest_, timeout_ms);
     }
-    if (!is_frozen() && holder == move && served_ && served_->status != 0) {
-        served_->close(); // its client may be all that keeps the call from returning
+    if (!is_frozen() && holder == move && end_streams()) {
         co_await async::wait_for(loop_, rest_, timeout_ms);
     }
     const bool holds_now = is_frozen() && !ended_ && !has_lost_memory_;
@@ -424,7 +428,7 @@ Run::Next Run::pick() const {
 // Whether the next step of `live` is certain to wait.
 bool Run::is_idle() const {
     const bool is_undisturbed = holders_ == 0 && !stopping_ && !has_lost_memory_;
-    const bool may_have_news = signals_ != nullptr || sockets_ != nullptr;
+    const bool may_have_news = signals_ != nullptr || sockets_ != nullptr || !open_calls_.empty();
     return is_undisturbed && !may_have_news && pick() == Next::nothing;
 }
 
@@ -441,14 +445,27 @@ async::Task<Run::Progress> Run::finish(Progress progress) {
         if (progress != Progress::waits) {
             co_return progress;
         }
-        const Wish wish = pod_->wish();
+        Wish wish = pod_->wish();
+        // A sleep counts against the budget, or a handler that sleeps in a loop would never end.
+        const bool is_sleep = wish.kind == Wish::Kind::time || wish.kind == Wish::Kind::message;
+        const bool counts = is_sleep && settings_.budget_ms != 0 && entry_point().empty();
+        if (counts) {
+            const uint64_t left_ms = time_between(used_us_ / 1000, settings_.budget_ms);
+            wish.ms = uint32_t(std::min<uint64_t>(wish.ms, left_ms));
+        }
+        slice_began_us_ = now_us();
         Outcome outcome;
         std::string body;
         is_waiting_ = wish.kind != Wish::Kind::answer && wish.kind != Wish::Kind::device;
         const bool goes_on = co_await wait_for(wish, outcome, body);
         is_waiting_ = false;
+        used_us_ += counts ? now_us() - slice_began_us_ : 0;
         slice_began_us_ = now_us();
-        progress = goes_on ? pod_->go_on(outcome) : pod_->stop(Trap::interrupted);
+        if (goes_on && counts && used_us_ >= settings_.budget_ms * 1000) {
+            progress = pod_->stop(Trap::deadline);
+        } else {
+            progress = goes_on ? pod_->go_on(outcome) : pod_->stop(Trap::interrupted);
+        }
     }
 }
 
@@ -566,6 +583,7 @@ Exit Run::end(std::optional<Exit> &exit) {
     running_ = {};
     refuse_waiting(Refused::not_delivered);
     sockets_.reset();
+    open_calls_.clear();
     rest_.set();
     return std::move(*exit);
 }

@@ -6,11 +6,12 @@
 //
 // A pod that accepts its requests at a socket responds over several calls. Those continue despite a freeze or
 // a stop, until the accepted requests have their responses or the freeze's wait is over. The fence does not
-// wait.
+// wait. A freeze also waits in this way for the pod's open HTTP calls, except for streams.
 #pragma once
 
 #include "call.hpp"
 #include "log.hpp"
+#include "open_call.hpp"
 #include "packed_variables.hpp"
 #include "publisher.hpp"
 #include "ticks.hpp"
@@ -61,10 +62,10 @@ class Surroundings {
     virtual PublisherPtr publisher(const std::string &space, const std::string &uid) = 0;
     // How many pods of this node get an event.
     virtual int32_t subscribers(std::string_view space, std::string_view topic) = 0;
-    // A request to a Service: its status, or an error of the ABI, and the body.
-    // `pod` is the one that asks, in its namespace.
+    // A call of a pod, as proxy::ServiceCalls::ask.
     virtual async::Task<int32_t> ask_service(std::string space, std::string pod, wasm::ServiceCall call,
-                                             uint32_t wait_ms, std::string &body) = 0;
+                                             proxy::Transfer &transfer, uint32_t wait_ms,
+                                             std::string &cause) = 0;
     // The variables that name a namespace's Services.
     virtual proxy::ServiceLinks service_variables(std::string_view space) = 0;
     // Whether the node cannot have been declared lost.
@@ -229,6 +230,11 @@ class Run final : public wasm::PodServices, public wasm::Carried {
     wasm::ChannelTable &channels() override { return channels_; }
     wasm::FileTable &files() override { return files_; }
     wasm::PodSockets *sockets() override;
+    int32_t open_call(uint32_t id, const wasm::CallStart &start) override;
+    int32_t send_to_call(uint32_t id, Bytes data) override;
+    int32_t receive_from_call(uint32_t id, MutableBytes into, uint32_t flags) override;
+    bool is_call_stalled(uint32_t id) override;
+    void close_call(uint32_t id) override;
     uint32_t request_bytes() override { return settings_.request_bytes; }
     std::optional<int32_t> chip_milli_degrees() override;
     bool has_device(abi::Grant grant) override;
@@ -272,6 +278,12 @@ class Run final : public wasm::PodServices, public wasm::Carried {
     }
     RequestPort *request_port() const;
     bool owes_response() const;
+    bool has_socket_request() const;
+    bool awaits_call() const;
+    bool end_streams();
+    OpenCall *find_call(uint32_t id);
+    async::Task<void> carry(OpenCall &call);
+    int32_t logged(OpenCall &call, int32_t result);
     bool owes_stop_call() const;
     bool take_news();
     void tick_in(uint32_t ms);
@@ -348,6 +360,7 @@ class Run final : public wasm::PodServices, public wasm::Carried {
     uint64_t outputs_ = 0;             // the pins that it has set, as bits
     std::unique_ptr<hardware::SignalCalls> signals_;
     std::unique_ptr<SocketTable> sockets_;
+    std::list<OpenCall> open_calls_;
     StopCall stop_call_ = StopCall::none;
     bool stopping_ = false;
     bool interrupted_ = false;

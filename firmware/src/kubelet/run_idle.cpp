@@ -90,11 +90,15 @@ void Run::listen() {
     }
 }
 
-// Whether an edge or a socket needs an early tick.
+// Whether an edge, a socket or an HTTP call needs an early tick.
 bool Run::take_news() {
     const bool has_edges = signals_ != nullptr && signals_->take_news();
     const bool has_socket_news = sockets_ != nullptr && sockets_->take_news();
-    return has_edges || has_socket_news;
+    bool has_call_news = false;
+    for (OpenCall &call : open_calls_) {
+        has_call_news |= call.take_news();
+    }
+    return has_edges || has_socket_news || has_call_news;
 }
 
 // It listens first, so that no edge falls between the look at the inputs and the wait.

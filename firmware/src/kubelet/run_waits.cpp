@@ -89,8 +89,8 @@ async::Task<bool> Run::wait_for(const Wish &wish, Outcome &outcome, std::string 
         stir_.clear();
         const auto wait = [](async::Signal &stir) -> async::Task<void> { co_await stir.wait(); };
         const bool stirred = co_await async::within(loop_, (until - now + 999) / 1000, wait(stir_));
-        if (stirred && wish.kind == Wish::Kind::message) {
-            co_return true; // it looks into its channel, and waits again if that is empty
+        if (stirred && wish.kind != Wish::Kind::time) {
+            co_return true; // it looks again, and waits again if nothing has come
         }
     }
     co_return false;
@@ -102,8 +102,14 @@ async::Task<bool> Run::wait_for_answer(const Wish &wish, Outcome &outcome, std::
     const auto ask = [](Run &run, const Wish &wanted, std::optional<int32_t> &into,
                         std::string &text) -> async::Task<void> {
         std::string pod = (*run.settings_.object)->name();
-        into = co_await run.node_.ask_service(run.publisher_->space(), std::move(pod), wanted.call, wanted.ms,
-                                              text);
+        proxy::WholeTransfer transfer(wanted.call.body, wanted.call.capacity, text);
+        std::string cause;
+        const int32_t result = co_await run.node_.ask_service(run.publisher_->space(), std::move(pod),
+                                                              wanted.call, transfer, wanted.ms, cause);
+        if (result < 0) {
+            text = std::move(cause);
+        }
+        into = result;
         run.stir_.set();
     };
     async::Tasks asking(loop_);

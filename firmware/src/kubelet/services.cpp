@@ -90,7 +90,8 @@ void Services::close() {
     listeners_.close();
 }
 
-async::Task<int32_t> Services::ask(PodPtr pod, wasm::ServiceCall call, uint32_t wait_ms, std::string &body) {
+async::Task<int32_t> Services::ask(PodPtr pod, wasm::ServiceCall call, proxy::Transfer &transfer,
+                                   uint32_t wait_ms, std::string &cause) {
     proxy::Caller caller;
     caller.space = pod->space();
     caller.name = pod->name();
@@ -100,8 +101,9 @@ async::Task<int32_t> Services::ask(PodPtr pod, wasm::ServiceCall call, uint32_t 
         caller.token = co_await tokens_.token(pod->pod());
     }
     const uint64_t now_ms = loop_.now_ms();
-    async::Task<int32_t> calling = memory::for_request(
-        [&] { return calls_.ask(std::move(caller), call, end_ms > now_ms ? end_ms - now_ms : 0, body); });
+    async::Task<int32_t> calling = memory::for_request([&] {
+        return calls_.ask(std::move(caller), call, transfer, end_ms > now_ms ? end_ms - now_ms : 0, cause);
+    });
     const int32_t status = co_await calling;
     co_return status;
 }

@@ -26,8 +26,10 @@ class Services {
     async::Task<void> keep_ports();
     void close();
 
-    // A pod's call: the status, or an error of the pod ABI, and the body.
-    async::Task<int32_t> ask(PodPtr pod, wasm::ServiceCall call, uint32_t wait_ms, std::string &body);
+    // A pod's call, as ServiceCalls::ask.
+    async::Task<int32_t> ask(PodPtr pod, wasm::ServiceCall call, proxy::Transfer &transfer, uint32_t wait_ms,
+                             std::string &cause);
+    proxy::OutsideCalls &outside_calls() { return calls_.outside; }
 
     LocalPods &local() { return local_; }
     proxy::Viewers &viewers() { return viewers_; }

@@ -240,9 +240,9 @@ async::Task<bool> Client::exchange(Response::Connection &connection, const Reque
         co_return false;
     }
     do {
-        async::Task<Reader::Found> reading = place_.is_outside
-                                                 ? connection.reader.lenient_head(connection.head)
-                                                 : connection.reader.head(connection.head);
+        async::Task<Reader::Found> reading =
+            place_.is_outside ? connection.reader.lenient_head(connection.head, request.whole_head)
+                              : connection.reader.head(connection.head);
         const Reader::Found found = co_await reading;
         if (found != Reader::Found::head ||
             read_response(connection.head, limits::api_header_count, request.method, head) != Fault::none) {

@@ -1,9 +1,9 @@
 // Where the URLs of pods point.
 #include "kube32/proxy/service_calls.hpp"
-#include "kube32/base/memory.hpp"
 
 #include "kube32/formats/strings.hpp"
 #include "kube32/generated/limits.hpp"
+#include "kube32/generated/messages_egress.hpp"
 #include "kube32/generated/names.hpp"
 #include "kube32/proxy/egress.hpp"
 #include "kube32/proxy/paths.hpp"
@@ -11,15 +11,12 @@
 #include "kube32/proxy/url.hpp"
 
 #include <algorithm>
-#include <array>
 
 namespace kube32::proxy {
 
 namespace {
 
 constexpr uint16_t https_port = 443;
-// The rules must get a Device's report also while the heap is low.
-constexpr size_t unchecked_response_bytes = 2048;
 constexpr uint32_t report_start_bytes = 2048;
 
 struct Name {
@@ -137,24 +134,42 @@ std::optional<ServicePort> device_of(const RouteTable &table, const Url &url, st
     return table.find_device(name.space, name.service, url.port);
 }
 
+// Returns the status, or an error of the pod ABI.
+async::Task<int32_t> deliver(PodAnswer answer, Transfer &transfer) {
+    transfer.begin(answer.status, answer.length);
+    int32_t result = 0;
+    if (transfer.wants_head) {
+        std::erase_if(answer.headers, [](const auto &header) { return !is_for_clients(header.first); });
+        if (answer.length >= 0) {
+            answer.headers.emplace_back("Content-Length", decimal(answer.length));
+        }
+        const std::string head = head_text(answer.status, std::exchange(answer.headers, {}));
+        result = co_await transfer.write(as_bytes(head));
+    }
+    if (result == 0 && answer.body != nullptr) {
+        result = co_await pass_body(*answer.body, transfer);
+    }
+    co_return result < 0 ? result : int32_t(answer.status);
+}
+
 } // namespace
 
 bool ServiceCalls::is_for_api_server(const wasm::ServiceCall &call, std::string_view space) {
     return is_api_server(Url(call.url).host, space);
 }
 
-async::Task<int32_t> ServiceCalls::ask_api_server(Caller caller, wasm::ServiceCall call, uint64_t wait_ms,
-                                                  std::string &body) {
+async::Task<int32_t> ServiceCalls::ask_api_server(Caller caller, wasm::ServiceCall call, Transfer &transfer,
+                                                  uint64_t wait_ms) {
     const Url url(call.url);
     if (url.port != 0 && url.port != https_port) {
         co_return abi::K32_ERR_CONNREFUSED;
     }
     PodRequest request;
     request.method = call.method;
-    if (!memory::has_room_for(request.body, call.body.size())) {
-        co_return abi::K32_ERR_NOMEM;
+    const int32_t error = co_await read_whole_body(transfer, request.body);
+    if (error != 0) {
+        co_return error;
     }
-    request.body += as_text(call.body);
     request.headers = read_headers(call.headers, is_for_servers);
     const bool has_own = std::any_of(request.headers.begin(), request.headers.end(), [](const auto &header) {
         return net::same_name(header.first, "authorization");
@@ -168,12 +183,12 @@ async::Task<int32_t> ServiceCalls::ask_api_server(Caller caller, wasm::ServiceCa
         : answer.fate == Fate::missed       ? abi::K32_ERR_CONNREFUSED
                                             : abi::K32_ERR_IO;
     }
-    const int32_t status = co_await read(std::move(answer), call.capacity, body);
+    const int32_t status = co_await deliver(std::move(answer), transfer);
     co_return status;
 }
 
-async::Task<int32_t> ServiceCalls::ask(Caller caller, wasm::ServiceCall call, uint64_t wait_ms,
-                                       std::string &body) {
+async::Task<int32_t> ServiceCalls::ask(Caller caller, wasm::ServiceCall call, Transfer &transfer,
+                                       uint64_t wait_ms, std::string &cause) {
     const Url url(call.url);
     const Callee callee = table_.has_device_routes() ? callee_of(caller, call, url.host) : Callee::service;
     std::optional<ServicePort> port;
@@ -183,24 +198,31 @@ async::Task<int32_t> ServiceCalls::ask(Caller caller, wasm::ServiceCall call, ui
     if (!port && callee == Callee::device) {
         co_return abi::K32_ERR_NOENT;
     }
+    const bool is_inside =
+        port || is_api_server(url.host, caller.space) || !is_outside(table_, url.host, caller.space);
+    if (is_inside && transfer.stays_outside) {
+        cause = text::egress::inside.text;
+        co_return abi::K32_ERR_PERM;
+    }
     const bool is_command_for_stand_in =
         !port && callee != Callee::service && !net::same_name(call.method, "GET");
     if (!port && is_api_server(url.host, caller.space)) {
-        const int32_t status = co_await ask_api_server(std::move(caller), call, wait_ms, body);
+        const int32_t status = co_await ask_api_server(std::move(caller), call, transfer, wait_ms);
         co_return status;
     }
     PodRequest request;
     request.method = call.method;
-    if (!memory::has_room_for(request.body, call.body.size())) {
-        co_return abi::K32_ERR_NOMEM;
-    }
-    request.body += as_text(call.body);
     request.client = caller.space + "/" + caller.name;
     request.is_exempt = port && port->space == caller.space && operates_devices(caller);
-    if (!port && is_outside(table_, url.host, caller.space)) {
+    if (!is_inside) {
         request.target = call.url;
-        request.headers = read_headers(call.headers, is_for_servers);
-        const int32_t status = co_await call_outside(api_, request, wait_ms, call.capacity, body);
+        for (char &letter : request.method) {
+            letter = letter >= 'a' ? char(letter - 'a' + 'A') : letter;
+        }
+        request.headers = read_headers(call.headers, [&transfer](std::string_view header) {
+            return is_for_servers(header) || (transfer.wants_head && net::same_name(header, "host"));
+        });
+        const int32_t status = co_await outside.call(request, caller.pod->uid(), transfer, wait_ms, cause);
         co_return status;
     }
     if (url.is_secure) {
@@ -216,6 +238,10 @@ async::Task<int32_t> ServiceCalls::ask(Caller caller, wasm::ServiceCall call, ui
     }
     if (!port) {
         co_return abi::K32_ERR_NOENT;
+    }
+    const int32_t error = co_await read_whole_body(transfer, request.body);
+    if (error != 0) {
+        co_return error;
     }
     if (table_.is_restricted(caller.space, (*caller.pod)["metadata"]["labels"])) {
         const int32_t refusal = co_await restrict_backends(api_, *port, request);
@@ -246,8 +272,8 @@ async::Task<int32_t> ServiceCalls::ask(Caller caller, wasm::ServiceCall call, ui
     case Fate::answered:
         break;
     case Fate::soon:
-        body = abi::frozen.body;
-        co_return int32_t(abi::frozen.status);
+        answer = in_its_place(abi::frozen);
+        break;
     case Fate::late:
         co_return abi::K32_ERR_TIMEOUT;
     case Fate::lost:
@@ -258,7 +284,7 @@ async::Task<int32_t> ServiceCalls::ask(Caller caller, wasm::ServiceCall call, ui
     if (answer.status == abi::loop.status) {
         co_return abi::K32_ERR_LOOP;
     }
-    const int32_t status = co_await read(std::move(answer), call.capacity, body);
+    const int32_t status = co_await deliver(std::move(answer), transfer);
     co_return status;
 }
 
@@ -268,33 +294,9 @@ async::Task<bool> ServiceCalls::acts_as_device(const ServicePort &port, const Po
     const PodRequest query{"GET", "/", command.headers, {}, command.client, command.only, true};
     PodAnswer answer = co_await forwarder_.send(port, query, until_ms);
     std::string start;
-    co_await read(std::move(answer), report_start_bytes, start);
+    WholeTransfer transfer({}, report_start_bytes, start);
+    co_await deliver(std::move(answer), transfer);
     co_return contains(start, "\"ok\"") && (contains(start, "\"readings\"") || contains(start, "\"error\""));
-}
-
-async::Task<int32_t> ServiceCalls::read(PodAnswer answer, uint32_t capacity, std::string &body) {
-    if (answer.length > 0 && uint64_t(answer.length) <= unchecked_response_bytes) {
-        body.reserve(std::min(size_t(answer.length), size_t(capacity) + 1));
-    }
-    std::array<uint8_t, 256> piece;
-    while (answer.body != nullptr && body.size() <= capacity) {
-        const size_t room = std::min<size_t>(piece.size(), size_t(capacity) + 1 - body.size());
-        const int32_t got = co_await answer.body->read(std::span(piece).first(room));
-        if (got < 0) {
-            body.clear();
-            co_return abi::K32_ERR_IO;
-        }
-        if (got == 0) {
-            break;
-        }
-        if (body.size() + size_t(got) > unchecked_response_bytes &&
-            !memory::has_room_for(body, size_t(got))) {
-            body.clear();
-            co_return abi::K32_ERR_NOMEM;
-        }
-        body.append(reinterpret_cast<const char *>(piece.data()), size_t(got));
-    }
-    co_return int32_t(answer.status);
 }
 
 } // namespace kube32::proxy

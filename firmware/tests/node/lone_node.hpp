@@ -125,7 +125,7 @@ class LoneNode final : public Surroundings {
         return publishers_.of(space, uid);
     }
     int32_t subscribers(std::string_view, std::string_view) override { return 0; }
-    async::Task<int32_t> ask_service(std::string, std::string, wasm::ServiceCall, uint32_t,
+    async::Task<int32_t> ask_service(std::string, std::string, wasm::ServiceCall, proxy::Transfer &, uint32_t,
                                      std::string &) override {
         co_return abi::K32_ERR_HOSTUNREACH;
     }

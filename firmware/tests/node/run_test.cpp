@@ -66,7 +66,7 @@ class Alone final : public Surroundings {
         published();
         return 0;
     }
-    async::Task<int32_t> ask_service(std::string, std::string, wasm::ServiceCall, uint32_t,
+    async::Task<int32_t> ask_service(std::string, std::string, wasm::ServiceCall, proxy::Transfer &, uint32_t,
                                      std::string &) override {
         co_return abi::K32_ERR_HOSTUNREACH;
     }

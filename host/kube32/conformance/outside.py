@@ -24,11 +24,15 @@ FORMS = {
     "/cut-body": (f"\r\n{_HELLO[:-1]}", -5),
 }
 """By path: a response as it is sent after "HTTP/1.1 200 OK", and the result of the call."""
+HUGE = "".join(f"{number}," for number in range(9000))
+"""The body of /huge, which exceeds every buffer of a board."""
 _RESPONSES = {
     **{path: f"200 OK{form}" for path, (form, _) in FORMS.items()},
     "/": f"200 OK\r\n{_HELLO}",
     "/moved": "302 Found\r\nLocation: /\r\nContent-Length: 0\r\n\r\n",
     "/large": f"200 OK\r\nContent-Length: 9000\r\n\r\n{'x' * 9000}",
+    "/headers": f"201 So Fine\r\nX-Room: hall\r\nX-Long: {'a' * 9000}\r\nETag: 1\r\n{_HELLO}",
+    "/huge": f"200 OK\r\nContent-Length: {len(HUGE)}\r\n\r\n{HUGE}",
     "/stalled": f"200 OK\r\n{_HELLO[:-1]}",
 }
 
@@ -42,7 +46,7 @@ def own_address(s: Session) -> str:
 
 
 class Server:
-    """It responds with "hello", except for /moved, /large, /stalled and the paths of FORMS."""
+    """It responds with "hello", except for the paths of _RESPONSES. `requests` has each body without chunk marks."""
 
     def __init__(self) -> None:
         self.requests: list[bytes] = []
@@ -57,13 +61,23 @@ class Server:
                 await reader.read()
                 return
             head = first + await reader.readuntil(b"\r\n\r\n")
-            length = head.lower().partition(b"content-length:")[2].partition(b"\r")[0]
-            self.requests.append(head + await reader.readexactly(int(length or 0)))
+            self.requests.append(head + await _body(head.lower(), reader))
             path = head.split(b" ")[1].decode()
             writer.write(f"HTTP/1.1 {_RESPONSES.get(path, _RESPONSES['/'])}".encode())
             await writer.drain()
             if path == "/stalled":
                 await reader.read()
+
+
+async def _body(head: bytes, reader: asyncio.StreamReader) -> bytes:
+    if b"transfer-encoding: chunked" not in head:
+        length = head.partition(b"content-length:")[2].partition(b"\r")[0]
+        return await reader.readexactly(int(length or 0))
+    body = b""
+    while size := int(await reader.readuntil(b"\r\n"), 16):
+        body += (await reader.readexactly(size + 2))[:size]
+    await reader.readexactly(2)
+    return body
 
 
 async def serve(s: Session, pair: tuple[str, str] | None = None) -> Server:

@@ -64,6 +64,13 @@ limits:
   call_headers_bytes: 2048
   call_timeout_ms: 5000
   call_timeout_max_ms: 60000
+  open_calls: 6            # that one container has begun with k32_http_open, and not closed
+  open_request_bytes: 8192 # of the URL and the headers of such a call
+  open_response_bytes: 8192 # of the head of an outside host's response; further headers are omitted
+  stream_bytes: 32768      # a call with a longer body counts as a stream
+  stream_timeout_ms: 3600000 # the default and the maximum of a stream's timeout
+  call_destinations: 16    # approved destinations of calls that a node remembers
+  call_review_ms: 2000     # then a call to such a destination goes on without the control plane
   chip_milli_degrees: 40000 # what a node without a thermometer shows
   symbol_characters: 100   # of a function's name in a backtrace
   symbol_depth: 16         # nesting of a Rust symbol that is demangled
@@ -140,6 +147,11 @@ constants:
   K32_NET_READABLE: 1
   K32_NET_WRITABLE: 4
   K32_NET_PEER_BYTES: 6
+  # The flags of k32_http_open. k32_http_recv takes the first.
+  K32_HTTP_STREAM: 1
+  K32_HTTP_MAY_WAIT: 2
+  K32_HTTP_UNVERIFIED: 4
+  K32_HTTP_OUTSIDE: 8
   # The TLS reports of k32_net_accept. The last two are also flags of k32_net_tls.
   K32_NET_TLS_CIPHER: 0x100
   K32_NET_TLS_FAILURE: 0x200
@@ -510,3 +522,13 @@ functions:
     doc: "For nodes that have the variable K32_IDLE_TICKS. Returns a number that changes with each call into a pod of this namespace, except for a GET whose handler calls k32_idle_until. It is 0 unless that pod is on this node, takes requests and is between two calls."}
   k32_interlock: {type: i(iii), extension: true, announced_by: DEVICE_GUARDS, group: events, grant: ipc, params: "name:s name_len:u operation:u",
     doc: "For drivers that have the variable DEVICE_GUARDS. K32_INTERLOCK_CLAIM gives an output the node's next claim number, and K32_INTERLOCK_RELEASE gives it 0. These and K32_INTERLOCK_READ return the number. K32_ERR_NOENT if no running container of the namespace has set it."}
+  k32_http_open: {type: i(iiiiiiiiiiii), extension: true, announced_by: K32_HTTP_OPEN, group: call, grant: call, params: "id:u method:s method_len:u url:s url_len:u headers:s headers_len:u roots:b roots_len:u body_bytes:i timeout_ms:u flags:u",
+    doc: "Begins a call that does not block, under an id that the pod chooses. body_bytes is -1 for a body of unknown length. timeout_ms limits each wait for the server. Only on nodes that have the variable K32_HTTP_OPEN."}
+  k32_http_send: {type: i(iii), extension: true, announced_by: K32_HTTP_OPEN, group: call, params: "id:u data:b len:u",
+    doc: "Passes a part of the request's body. Returns how many bytes the node took, or K32_ERR_AGAIN. A length of 0 ends a body of unknown length."}
+  k32_http_recv: {type: i(iiii), extension: true, announced_by: K32_HTTP_OPEN, group: call, params: "id:u out:o cap:u flags:u",
+    doc: "Reads the response: its status line, its headers, an empty line, and its body without chunk marks. Returns the count, 0 at the end, K32_ERR_AGAIN or the call's error."}
+  k32_http_wait: {type: v(ii), waits: true, extension: true, announced_by: K32_HTTP_OPEN, group: call, params: "id:u timeout_ms:u",
+    doc: "After K32_ERR_AGAIN, blocks until the call may have advanced, for at most timeout_ms and at most 60 s."}
+  k32_http_close: {type: v(i), extension: true, announced_by: K32_HTTP_OPEN, group: call, params: "id:u",
+    doc: "Frees the id, and abandons the call if it has not ended."}

@@ -100,6 +100,7 @@ class Names:
     rules_guards_key: Final = "guards"
     ann_guards: Final = "kube32.io/guards"
     variable_idle: Final = "K32_IDLE_TICKS"
+    variable_http_open: Final = "K32_HTTP_OPEN"
     variable_guards: Final = "DEVICE_GUARDS"
     finalizer_rules: Final = "kube32.io/rules-restart"
     limit_prefix: Final = "[LIMIT] "
@@ -170,6 +171,7 @@ class Names:
     path_egress: Final = "/apis/kube32.io/v1/egress"
     header_egress_cause: Final = "X-Kube32-Egress-Cause"
     header_egress_result: Final = "X-Kube32-Egress-Result"
+    header_omitted: Final = "X-Kube32-Omitted-Headers"
     service_domains: Final[list[str]]
     """['.svc', '.svc.cluster.local']"""
     ingress_class: Final = "kube32"

@@ -842,6 +842,7 @@ names:
   rules_guards_key: guards                       # of that ConfigMap: the outputs that its rules can block, and its interlocks
   ann_guards: kube32.io/guards                   # of a driver pod: those of them that concern its Device
   variable_idle: K32_IDLE_TICKS                  # k32_env_get finds it on a node that skips idle ticks
+  variable_http_open: K32_HTTP_OPEN              # announces k32_http_open; it is not listed in the environment
   variable_guards: DEVICE_GUARDS                 # always has the present value of that annotation
   finalizer_rules: kube32.io/rules-restart       # keeps a deleted rules pod until it is replaced
   limit_prefix: "[LIMIT] "  # of a log line in which a node reports an exceeded limit
@@ -915,6 +916,7 @@ names:
   path_egress: /apis/kube32.io/v1/egress
   header_egress_cause: X-Kube32-Egress-Cause     # of an error, for the pod's log
   header_egress_result: X-Kube32-Egress-Result   # the outside host's status, or an error of the pod ABI
+  header_omitted: X-Kube32-Omitted-Headers       # in the response of a pod's call: how many did not fit, or "all"
   service_domains: [".svc", ".svc.cluster.local"]
   ingress_class: kube32                          # the default IngressClass and its controller
   ingress_controller: kube32.io/ingress

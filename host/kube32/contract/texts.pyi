@@ -405,7 +405,7 @@ class Egress:
     def not_own_pod(self) -> str:
         """the pod is not on this node, or lacks the capability SERVICE_CALL"""
     def malformed(self) -> str:
-        """an egress request needs pod=NAMESPACE/NAME, and either a service or address with a port, or timeout, limit and an HTTP request with an absolute URL"""
+        """an egress request needs pod=NAMESPACE/NAME, and either a service, address or callee with a port, or timeout, limit and an HTTP request with an absolute URL"""
     def denied(self, *, pod: object, target: object, reason: object) -> str:
         """[NETPOL] {pod} -> {target} denied: {reason}"""
     def no_rule(self) -> str:
@@ -428,6 +428,8 @@ class Egress:
         """the host or the control plane is unreachable"""
     def timeout(self) -> str:
         """no response came in time"""
+    def inside(self) -> str:
+        """another host has redirected the call into the cluster"""
     def other_cause(self) -> str:
         """see the errors of k32_http_call"""
     def no_ingress(self, *, pod: object, source: object) -> str:

@@ -20,8 +20,9 @@ from kube32.egress.mocks import mocked
 from kube32.egress.policy import covers
 from kube32.model.objects import Obj
 from kube32.net.headers import is_for_servers
-from kube32.net.outside_tls import OutsideContext, Refusal, client_context
+from kube32.net.outside_tls import NoUsableRoot, OutsideContext, Refusal, client_context
 from kube32.net.service_call import ServiceCall
+from kube32.net.transfer import Transfer, head_of
 from kube32.net.urls import exact_url
 
 _LOG = logging.getLogger(__name__)
@@ -68,15 +69,28 @@ class Dialer:
     async def call(self, pod: str, call: ServiceCall, review: Review) -> tuple[int, bytes]:
         """Returns the status and at most one byte more than the pod takes, or an error of the pod ABI.
 
-        With an error, the bytes are empty or tell its cause.
+        With an error, the bytes are empty or tell its cause. The call's transfer, if it has one, gets the response.
         """
         url = urlsplit(call.url)
         port = url.port or (443 if url.scheme == "https" else 80)
-        if response := mocked(call):
+        if response := await mocked(call):
             return response
+        address = await self.approve(pod, url.hostname or "", port, review)
+        if not isinstance(address, str):
+            return address
+        try:
+            return await self._send(call, f"{url.scheme}://{address}:{port}")
+        except NoUsableRoot as error:
+            return _ERRORS["K32_ERR_CERT"], str(error).encode()
+        except (aiohttp.ClientError, OSError, ValueError) as error:
+            refusal = getattr(error, "certificate_error", None)
+            return _ERRORS[_error_name(error)], str(refusal).encode() if isinstance(refusal, Refusal) else b""
+
+    async def approve(self, pod: str, host: str, port: int, review: Review) -> str | tuple[int, bytes]:
+        """The address to connect to, or an error of the pod ABI with its cause."""
         try:
             found = await asyncio.get_running_loop().getaddrinfo(
-                url.hostname, port, family=socket.AF_INET, type=socket.SOCK_STREAM
+                host, port, family=socket.AF_INET, type=socket.SOCK_STREAM
             )
         except OSError, UnicodeError:
             return _ERRORS["K32_ERR_NOENT"], b""
@@ -88,11 +102,7 @@ class Dialer:
             cause = text.egress.guarded(setting="--egress-allow")
             self.log_denial(pod, f"{address}:{port}", cause)
             return _ERRORS["K32_ERR_PERM"], cause.encode()
-        try:
-            return await self._send(call, f"{url.scheme}://{address}:{port}")
-        except (aiohttp.ClientError, OSError, ValueError) as error:
-            refusal = getattr(error, "certificate_error", None)
-            return _ERRORS[_error_name(error)], str(refusal).encode() if isinstance(refusal, Refusal) else b""
+        return address
 
     def log_denial(self, pod: str, target: str, reason: str) -> None:
         """Repeats are dropped, so that a pod that retries does not flood the log."""
@@ -113,28 +123,58 @@ class Dialer:
             remedy=text.tls.cluster_root(),
         )
 
+    def _tls_for(self, transfer: Transfer | None) -> OutsideContext:
+        if transfer is None or (transfer.options.verifies and not transfer.options.roots):
+            return self._tls
+        return client_context(
+            transfer.options.roots,
+            is_board=self._is_board,
+            remedy=text.tls.program_root(),
+            verifies=transfer.options.verifies,
+        )
+
     async def _send(self, call: ServiceCall, base: str) -> tuple[int, bytes]:
-        url = urlsplit(call.url)
-        tls = await asyncio.to_thread(lambda: self._tls) if url.scheme == "https" else None
+        url, transfer = urlsplit(call.url), call.transfer
+        tls = await asyncio.to_thread(self._tls_for, transfer) if url.scheme == "https" else None
         automatic = ("Accept", "Accept-Encoding", "Content-Type", "User-Agent")
+        has_streamed_body = transfer is not None and transfer.options.body_bytes != 0
         async with (
             aiohttp.ClientSession(
-                auto_decompress=False, skip_auto_headers=automatic, **_HEAD_LIMITS
+                auto_decompress=False,
+                skip_auto_headers=automatic,
+                timeout=aiohttp.ClientTimeout(),
+                **_HEAD_LIMITS,
             ) as session,
             session.request(
                 call.method,
                 exact_url(base, call.target),
-                headers=[("Host", url.netloc), *(row for row in call.headers if is_for_servers(row[0]))],
-                data=call.body or None,
+                headers=_headers_of(call),
+                data=transfer.body() if transfer and has_streamed_body else call.body or None,
                 allow_redirects=False,
                 ssl=tls or True,
                 server_hostname=url.hostname if tls else None,
             ) as response,
         ):
+            if transfer:
+                reason = (response.reason or "").encode(errors="surrogateescape")
+                await transfer.write(head_of(response.status, reason, response.raw_headers))
+                async for chunk in response.content.iter_any():
+                    await transfer.write(chunk)
+                return response.status, b""
             try:
                 return response.status, await response.content.readexactly(call.capacity + 1)
             except asyncio.IncompleteReadError as ended:
                 return response.status, ended.partial
+
+
+def _headers_of(call: ServiceCall) -> list[tuple[str, str]]:
+    """Only a call of k32_http_open may choose its Host."""
+    chosen = [value for name, value in call.headers if call.transfer and name.lower() == "host"]
+    headers = [("Host", chosen[-1] if chosen else urlsplit(call.url).netloc)]
+    headers += [row for row in call.headers if is_for_servers(row[0])]
+    if call.transfer and call.transfer.options.body_bytes:
+        headers.append(("Content-Length", str(call.transfer.options.body_bytes)))
+    return headers
 
 
 def _error_name(error: Exception) -> str:

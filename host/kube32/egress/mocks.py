@@ -2,6 +2,7 @@
 
 import os
 from http import HTTPStatus
+from http.client import responses
 from pathlib import Path
 from urllib.parse import urlsplit
 
@@ -9,9 +10,12 @@ from kube32.contract import ABI
 from kube32.model.objects import Obj
 from kube32.net import mock_log
 from kube32.net.service_call import ServiceCall
+from kube32.net.transfer import head_of
+
+_RECORDED_BODY_BYTES = 16 << 20
 
 
-def mocked(call: ServiceCall) -> tuple[int, bytes] | None:
+async def mocked(call: ServiceCall) -> tuple[int, bytes] | None:
     """The newest mock that matches, 404 for another URL of a mocked host, or None if the call is for a real one.
 
     If the test forbids calls of real hosts, such a call gets an error of the pod ABI.
@@ -23,8 +27,20 @@ def mocked(call: ServiceCall) -> tuple[int, bytes] | None:
         return ABI.errors["K32_ERR_PERM"], b"the test has no mock for this host"
     if verdict == HTTPStatus.NOT_FOUND:
         return None
-    status, body = mock_log.respond(Path(file), call)
-    return status, body[: call.capacity + 1]
+    whole = await call.with_whole_body(_RECORDED_BODY_BYTES)
+    if whole is None:
+        return ABI.errors["K32_ERR_TOOBIG"], b"the request is too large for a mock"
+    status, body = mock_log.respond(Path(file), whole)
+    if call.transfer is None:
+        return status, body[: call.capacity + 1]
+    headers = [(b"Content-Length", b"%d" % len(body))]
+    await call.transfer.write(head_of(status, responses.get(status, "").encode(), headers) + body)
+    return status, b""
+
+
+def has_mocks() -> bool:
+    """Whether a test is running, whose mocks only this computer can serve."""
+    return bool(os.environ.get("KUBE32_MOCKS"))
 
 
 def mocked_peer(target: str) -> Obj:

@@ -32,10 +32,15 @@ def is_header_value(value: str) -> bool:
     return _CONTROL.search(value) is None
 
 
+def is_for_callers(header: str) -> bool:
+    """Whether a pod gets this header of a Service's response."""
+    lower = header.lower()
+    return lower not in FRAMING and not lower.startswith(NAMES.header_prefix.lower())
+
+
 def is_for_servers(header: str) -> bool:
     """Whether a pod's header is passed to the API server, or to a host outside the cluster."""
-    lower = header.lower()
-    return lower not in (*FRAMING, "host", "expect") and not lower.startswith(NAMES.header_prefix.lower())
+    return is_for_callers(header) and header.lower() not in ("host", "expect")
 
 
 def takes_gzip(accepted: str) -> bool:

@@ -1,19 +1,20 @@
-"""What pods ask by k32_http_call: from a URL to a pod of a Service, the API server or an outside host."""
+"""The HTTP calls of pods: from a URL to a pod of a Service, the API server or an outside host."""
 
-import asyncio
 from dataclasses import replace
 from functools import lru_cache
 from http import HTTPStatus
+from http.client import responses
 from ipaddress import ip_network
 from urllib.parse import urlsplit
 
 from kube32.client.api import ApiError
 from kube32.client.transport import ClientResponse, ConnectFailed, Transport, TransportError
-from kube32.contract import ABI, HEADERS, NAMES, Limits
+from kube32.contract import ABI, HEADERS, NAMES, Limits, text
 from kube32.egress.policy import covers
 from kube32.net.callers import operates_devices
-from kube32.net.headers import is_for_servers
+from kube32.net.headers import is_for_callers, is_for_servers
 from kube32.net.service_call import Caller, ServiceCall
+from kube32.net.transfer import head_of
 from kube32.net.urls import path_fault
 from kube32.proxy._devices import REPORT_START_BYTES, Callee, callee_of, device_port, is_report
 from kube32.proxy.egress import CallRefused, Egress
@@ -45,7 +46,7 @@ class ServiceCalls:
     async def __call__(self, caller: Caller, call: ServiceCall) -> Answer:
         """Sends the request to where its URL points. Outside hosts and NetworkPolicy need `egress`."""
         try:
-            async with asyncio.timeout(call.timeout_s):
+            async with call.limited():
                 return await self._answer(caller, call)
         except CallRefused as refused:
             return refused.result, b""
@@ -65,17 +66,16 @@ class ServiceCalls:
         device = device_port(table, *name, url.port) if name and callee is not Callee.SERVICE else None
         if device is None and callee is Callee.DEVICE:
             return _ERRORS["K32_ERR_NOENT"], b""
-        if device is None and is_api_server(host, caller.namespace):
+        is_for_api = device is None and is_api_server(host, caller.namespace)
+        is_inside = device is not None or is_for_api or not is_outside(table, host, caller.namespace)
+        if is_inside and call.transfer and call.transfer.options.stays_outside:
+            return _ERRORS["K32_ERR_PERM"], text.egress.inside().encode()
+        if is_for_api:
             if url.port not in _API_PORTS:
                 return _ERRORS["K32_ERR_CONNREFUSED"], b""
-            return await self._ask_api_server(caller, call, target)
-        if (
-            self._egress
-            and device is None
-            and not caller.is_node
-            and is_outside(table, host, caller.namespace)
-        ):
-            return await self._egress.call(f"{caller.namespace}/{caller.name}", call)
+            return await self._ask_api_server(caller, await _whole(call), target)
+        if self._egress and not is_inside and not caller.is_node:
+            return await self._egress.call(caller, call)
         if url.scheme == "https":
             return _ERRORS["K32_ERR_NOTSUP"], b""
         if path_fault(url.path):
@@ -83,6 +83,7 @@ class ServiceCalls:
         port = device or service_of(table, host, url.port, caller.namespace)
         if port is None:
             return _ERRORS["K32_ERR_NOENT"], b""
+        call = await _whole(call)
         is_command_for_stand_in = (
             device is None and callee is not Callee.SERVICE and call.method.upper() != "GET"
         )
@@ -94,7 +95,7 @@ class ServiceCalls:
         return await self._ask_pod(port, caller, call, target, is_exempt=is_exempt)
 
     async def _acts_as_device(self, port: ServicePort, caller: Caller, command: ServiceCall) -> bool:
-        query = replace(command, method="GET", body=b"", capacity=REPORT_START_BYTES)
+        query = replace(command, method="GET", body=b"", capacity=REPORT_START_BYTES, transfer=None)
         _, body = await self._ask_pod(port, caller, query, "/")
         return is_report(body)
 
@@ -111,7 +112,7 @@ class ServiceCalls:
         answer = await self._api_server.send(
             call.method, target, headers=headers, body=call.body or None, timeout_s=None
         )
-        return answer.status, await _read(answer, call.capacity)
+        return answer.status, await _read(answer, call)
 
     async def _ask_pod(
         self, port: ServicePort, caller: Caller, call: ServiceCall, target: str, *, is_exempt: bool = False
@@ -138,24 +139,50 @@ class ServiceCalls:
             # It ends a little before the call does, so that the pod learns that nobody has seen its request.
             answer = await self._forwarder.send(*port.key, request, call.timeout_s - 2 * self._retry_s)
         except NoAnswer as none:
-            return ABI.answers["frozen"] if none.waited else (_ERRORS["K32_ERR_NOENT"], b"")
+            if not none.waited:
+                return _ERRORS["K32_ERR_NOENT"], b""
+            status, body = ABI.answers["frozen"]
+            answer = PodAnswer(status, [("Content-Type", "application/json")], body)
         if answer.status == HTTPStatus.LOOP_DETECTED:
             await answer.close()
             return _ERRORS["K32_ERR_LOOP"], b""
-        return answer.status, await _read(answer, call.capacity)
+        return answer.status, await _read(answer, call)
 
 
-async def _read(answer: PodAnswer | ClientResponse, capacity: int) -> bytes:
-    """The body, or a byte more than the pod takes: so it learns that there is more."""
+async def _whole(call: ServiceCall) -> ServiceCall:
+    whole = await call.with_whole_body(ABI.limits["request_bytes"])
+    if whole is None:
+        raise CallRefused("K32_ERR_TOOBIG")
+    return whole
+
+
+async def _read(answer: PodAnswer | ClientResponse, call: ServiceCall) -> bytes:
+    """The body, or a byte more than the pod takes: so it learns that there is more. Nothing if a transfer takes it."""
     body = bytearray()
     try:
+        if call.transfer:
+            await call.transfer.write(_head(answer))
+            async for chunk in answer.chunks():
+                await call.transfer.write(chunk)
+            return b""
         async for chunk in answer.chunks():
             body += chunk
-            if len(body) > capacity:
+            if len(body) > call.capacity:
                 break
     finally:
         await answer.close()
-    return bytes(body[: capacity + 1])
+    return bytes(body[: call.capacity + 1])
+
+
+def _head(answer: PodAnswer | ClientResponse) -> bytes:
+    rows = list(answer.headers if isinstance(answer, PodAnswer) else answer.headers.items())
+    headers = [row for row in rows if is_for_callers(row[0])]
+    if isinstance(answer, PodAnswer) and answer.stream is None:
+        headers.append(("Content-Length", str(len(answer.body))))
+    else:
+        headers += [row for row in rows if row[0].lower() == "content-length"]
+    encoded = ((name.encode(), value.encode(errors="surrogateescape")) for name, value in headers)
+    return head_of(answer.status, responses.get(answer.status, "").encode(), encoded)
 
 
 def is_outside(table: RouteTable, host: str, namespace: str) -> bool:

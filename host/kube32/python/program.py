@@ -209,8 +209,6 @@ def _read(file: Path, boot: Path | None, settings: Settings, errors: Errors) -> 
     heap_bytes = memory.other_heap_bytes(references, trees.values(), without=without)
     replacements = features.compiled(replaced)
     heap_bytes += memory.code_heap_bytes(replacements.values())
-    body_bytes = features.body_heap_bytes(replaced)
-    heap_bytes += body_bytes
     heap_bytes += large.further_heap_bytes(modules)
     warnings += [
         place.note(f"no chip has GPIO {pin}, so it is not requested, and opening it fails")
@@ -234,7 +232,7 @@ def _read(file: Path, boot: Path | None, settings: Settings, errors: Errors) -> 
         heap_bytes,
         tuple(certainty.graded((each for each in warnings if each.place != Place(file)), certain, errors)),
         files=tuple(trees),
-        unused_heap_bytes=memory.unused_output_bytes(trees.values()) + body_bytes,
+        unused_heap_bytes=memory.unused_output_bytes(trees.values()),
         words=_words_in(references),
         settings=settings,
         variable_reads=tuple(each for item in trees.items() for each in variables.reads_in(*item)),
@@ -248,11 +246,11 @@ def _read(file: Path, boot: Path | None, settings: Settings, errors: Errors) -> 
         whole = replace(whole, declarations=description.declared_in(trees[file], trees.values()))
         whole = replace(whole, reading_heap_bytes=readings.bytes_for(trees.values()))
     added = _optional_modules(whole, references)
-    if "requests.py" not in sources:
-        added |= optional.for_streamed_responses(library, trees.values())
     if compaction.DRIVER not in library:  # a compact library cannot take a variant of `Device`
         added |= optional.for_fades(library, trees.values())
-    added |= features.variants(library | added, added, trees.values(), needs, settings) | replacements
+    added |= (
+        features.variants(library | added, added, trees.values(), needs, settings, replaced) | replacements
+    )
     if compaction.DRIVER not in library or whole.code_bytes > _COMPACTED_BYTES:
         return _extended(whole, added)
     return _extended(replace(whole, compact=_compacted(whole, references, list(trees.values()))), added)
@@ -310,9 +308,13 @@ def _optional_modules(program: Program, references: dict[str, References]) -> di
     if has_zone_directive and optional.STRFTIME in program.library:
         added |= optional.for_zone_directives(settings.zone_names)
     may_read_data = settings.files and (is_app or program.needs.opens)
-    has_root_folder = is_app and (settings.storage or "chdir" in words)
+    may_rewrite_code = stored_modules.may_rewrite_code(program.needs, settings, references.values())
+    has_root_folder = is_app and (settings.storage or "chdir" in words or may_rewrite_code)
     if may_read_data or has_root_folder:
         added |= optional.for_files(settings.files)
+        added |= stored_modules.write_guard(
+            [each.relative_to(program.file.parent).as_posix() for each in program.files]
+        )
     own = set(map(packing_library.module_name, program.modules)) - private_modules.names()
     return {path: code for path, code in added.items() if packing_library.module_name(path) not in own}
 

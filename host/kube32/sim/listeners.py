@@ -100,7 +100,7 @@ def make_listeners(
     kubelet.lacks_broker = lambda: listeners.table.lacks_broker
     kubelet.count_held = lambda: (room.waiting, room.total)
     dialer = Dialer(options.egress_allow, options.egress_roots, is_board=is_board(limits))
-    egress = Egress(transport, dialer)
+    egress = Egress(transport, dialer, works_offline=limits.node_tls_sessions > 0)
     kubelet._gateway = SocketGateway(egress, dialer, lambda: listeners.table)
     kubelet.call_service = ServiceCalls(listeners.forwarder, for_pods, limits, egress)
     kubelet.service_links = lambda namespace: service_links(listeners.table, namespace)

@@ -17,6 +17,7 @@ from kube32.wasm.files import FileTable
 from kube32.wasm.guard import Guard
 from kube32.wasm.heap import Heap
 from kube32.wasm.idle import Idleness
+from kube32.wasm.open_calls import OpenCalls
 from kube32.wasm.sockets import Sockets
 
 _NS_PER_MS = 1_000_000
@@ -225,6 +226,7 @@ class HostServices:
     edges: EdgeQueue = field(default_factory=EdgeQueue)
     guard: Guard | None = None
     sockets: Sockets | None = None
+    open_calls: OpenCalls = field(default_factory=OpenCalls)
     guards: Callable[[], str] = lambda: ""
     idleness: Idleness = field(default_factory=Idleness)
     pod_serial: Callable[[str], int] = lambda _name: 0

@@ -295,6 +295,7 @@ class Instance:
         """Frees everything, open files, channels and sockets too. Nothing may be called afterwards."""
         self.services.files.close_all()
         self.services.channels.detach()
+        self.services.open_calls.close_all()
         if self.services.sockets:
             self.services.sockets.release()
         self._exports.clear()

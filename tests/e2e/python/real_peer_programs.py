@@ -84,14 +84,16 @@ for path in ("/data/300000", "/endless"):
         print(error.errno)
 print("done")
 """
-THROUGH_THE_NODE = """
-import hashlib, requests
-print(hashlib.sha256(requests.get(SITE + "/data/16384", timeout=60).content).digest().hex())
-for path in ("/data/16385", "/moved/302?to=here"):
+OTHER_ARGUMENTS = """
+import requests
+def attempt(url, **options):
     try:
-        requests.get(SITE + path, timeout=60)
+        return requests.get(url, **options).status_code
     except OSError as error:
-        print(error.errno)
+        return error.errno
+print(requests.post(PLAIN + "/echo?t=21°C&k=" + "k" * 3000, data=(bytes(1000) for _ in range(100))).json())
+print(attempt(UNTRUSTED), attempt(UNTRUSTED, verify=False), attempt(UNTRUSTED, verify="root.pem"))
+print(attempt(SECURE + "/echo", verify="root.pem"), attempt(PLAIN + "/moved/307?to=api"))
 print("done")
 """
 

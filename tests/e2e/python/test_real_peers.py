@@ -11,6 +11,7 @@ import aiohttp
 import pytest
 from aiohttp import web
 
+from kube32.conformance import outside
 from kube32.conformance.broker import USERNAME, Broker, find_mosquitto, self_signed
 from tests.conftest import own_port
 from tests.e2e.python import real_peer_programs as programs
@@ -139,7 +140,11 @@ async def site(pair):
 
     async def redirect(request):
         await request.read()
-        location = {"here": "../echo", "secure": f"{urls[1]}/echo"}[request.query["to"]]
+        location = {
+            "here": "../echo",
+            "secure": f"{urls[1]}/echo",
+            "api": "http://kubernetes.default/version",
+        }[request.query["to"]]
         return web.Response(status=int(request.match_info["status"]), headers={"Location": location})
 
     async def data(request):
@@ -170,7 +175,7 @@ def digest(size):
     return hashlib.sha256(DATA[:size]).hexdigest()
 
 
-async def test_requests_over_a_socket_has_headers_and_redirects(deployed, site):
+async def test_requests_has_headers_and_redirects(deployed, site):
     async with deployed(f"PLAIN, SECURE = {site}\n{programs.REDIRECTS}") as log_until:
         assert await log_until("done") == [
             "200 b'Fine' hall ['GET', 'https', 'Basic YTpi', 0]",
@@ -184,15 +189,26 @@ async def test_requests_over_a_socket_has_headers_and_redirects(deployed, site):
 
 
 @pytest.mark.parametrize("scheme", ["http", "https"])
-async def test_requests_over_a_socket_has_large_bodies(deployed, site, scheme):
+async def test_requests_has_large_bodies(deployed, site, scheme):
     url = site[scheme == "https"]
     async with deployed(f"SITE = {url!r}\n{programs.LARGE_BODIES}") as log_until:
         assert await log_until("done") == [digest(16384), digest(300_000), "7", "7"]
 
 
-async def test_requests_through_the_node_has_16_kib_and_names_a_redirect(deployed, site):
-    async with deployed(f"SITE = {site[0]!r}\n{programs.THROUGH_THE_NODE}") as log_until:
-        assert await log_until("done") == [digest(16384), "7", "95"]
+async def test_requests_streams_an_upload_takes_roots_and_follows_no_redirect_into_the_cluster(
+    deployed, site, tmp_path
+):
+    root, key = self_signed(HOST)
+    write(tmp_path / "app", {"root.pem": root})
+    (tmp_path / "pair.pem").write_text(root + key)
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(tmp_path / "pair.pem")
+    async with await asyncio.start_server(outside.Server().respond, HOST, 0, ssl=context) as private:
+        urls = *site, f"https://{HOST}:{private.sockets[0].getsockname()[1]}"
+        main = f"PLAIN, SECURE, UNTRUSTED = {urls}\n{programs.OTHER_ARGUMENTS}"
+        async with deployed(main, "files: [root.pem]") as log_until:
+            lines = [line for line in await log_until("done") if not line.startswith("[kube32]")]
+    assert lines == ["['POST', 'http', None, 100000]", "129 200 200", "129 1"]
 
 
 async def test_a_websocket_server_has_two_clients_at_once(deployed):

@@ -27,12 +27,12 @@ MOCKS = [
         ("GET", "https://b.example/today", None),
     ],
 )
-def test_the_newest_matching_mock_responds(tmp_path, monkeypatch, method, url, response):
+async def test_the_newest_matching_mock_responds(tmp_path, monkeypatch, method, url, response):
     call = ServiceCall(method, url, (), b"", 1, 4)
     monkeypatch.setenv("KUBE32_MOCKS", str(tmp_path / "mocks.json"))
-    assert mocked(call) is None
+    assert await mocked(call) is None
     rows = [
         {"url": u, "method": m, "status": s, "body": base64.b64encode(b).decode()} for u, m, s, b in MOCKS
     ]
     (tmp_path / "mocks.json").write_text(json.dumps(rows))
-    assert mocked(call) == response
+    assert await mocked(call) == response

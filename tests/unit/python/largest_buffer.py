@@ -82,9 +82,7 @@ class _Board(App, SocketPod):
     def k32_i2c_transfer(self, *_):
         return 0
 
-    def k32_http_call(self, *arguments):
-        return http_server([], lambda call: (200, b"done"))(self, *arguments)
-
+    answer = staticmethod(http_server([], lambda call: (200, b"done")).answer)
     esp32_gpio_set_mode = esp32_gpio_read = k32_i2c_transfer
 
 

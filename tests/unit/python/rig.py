@@ -7,6 +7,9 @@ import textwrap
 import warnings
 from functools import cache
 
+from tests.unit.python.http_rig import OpenCalls
+from tests.unit.python.http_rig import http_server as http_server
+
 from kube32.python import compiling, runtime
 from kube32.python.packing import archive, optional, private_modules
 from kube32.python.packing import library as packing_library
@@ -47,18 +50,7 @@ def _references(name, text):
         return References()
 
 
-def http_server(calls, respond):
-    def call(pod, method, ml, url, ul, headers, hl, body, bl, out, capacity, length, timeout_ms):
-        calls.append((pod.text(method, ml), pod.text(url, ul), pod.text(headers, hl), pod.text(body, bl)))
-        status, data = respond(calls[-1])
-        pod.write(out, data)
-        pod.write(length, struct.pack("<I", len(data)))
-        return status
-
-    return call
-
-
-class Pod:
+class Pod(OpenCalls):
     """Each method whose name is that of a host function implements it. `clock_step_ms` passes at each reading."""
 
     def __init__(
@@ -70,12 +62,14 @@ class Pod:
         clock_step_ms=0,
         is_indented=True,
         code=b"",
+        answer=None,
         **functions,
     ):
         self.memory, self.env, self.clock_step_ms = memory, env or {}, clock_step_ms
         self.files = {"/python/code": code or packed(sources, flags, is_indented), "/python/repl": b""}
         self.log, self.published, self.open = [], [], {}
         self.now_ms, self.exit_code, self.state = 0, None, None
+        self.answer = answer or getattr(functions.get("k32_http_call"), "answer", self.answer)
         own = {name: getattr(self, name) for name in dir(self) if name.startswith(("k32_", "esp32_"))}
         bound = {
             name: lambda *arguments, f=function: f(self, *arguments) for name, function in functions.items()
@@ -153,6 +147,8 @@ class Pod:
         return 0
 
     def k32_env_get(self, key, length, out, capacity):
+        if self.announces(self.text(key, length)):
+            return 1
         if (value := self.env.get(self.text(key, length))) is None:
             return -1
         self.write(out, value.encode()[:capacity])

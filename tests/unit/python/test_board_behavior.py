@@ -2,19 +2,15 @@
 
 import hashlib
 import textwrap
-from urllib.parse import urldefrag, urljoin
 
 import pytest
 from tests.support.checking import texts
 from tests.unit.python.packed_rig import notes, pod_text, start
 from tests.unit.python.project_rig import App, project
-from tests.unit.python.rig import http_server
 
 from kube32.console.errors import UserError
 from kube32.project import folder
 from kube32.project.manifests import PodFlags
-from kube32.project.python import programs
-from kube32.python.heap import limits
 
 pytestmark = pytest.mark.tier("medium")
 
@@ -127,100 +123,6 @@ def test_a_copy_of_umqtt_in_the_project_wins(read):
     own = "class MQTTClient:\n    def __init__(self, *_): print('own')"
     wanted = read("from umqtt.simple import MQTTClient\nMQTTClient('a', 'b')", umqtt__simple=own)
     assert start(wanted).log == ["own"]
-
-
-def test_requests_has_headers_and_large_bodies_and_follows_redirects_without_the_password(read):
-    wanted = read("""
-        import requests
-        response = requests.post("http://a.example/x", data="1", auth=("a", "b"), headers={b"X-Id": b"12ab"})
-        print(response.status_code, response.reason, response.headers["content-type"], len(response.content))
-        print(response.headers.get("Content-Type"), "etag" in response.headers)
-    """)
-    assert "a.example:80" in pod_text(wanted)
-    pod = start(wanted)
-    pod.peers[0].incoming.append(b"HTTP/1.0 302 Found\r\nLocation: https://b.example/y\r\n\r\n")
-    first, second = pod.run(300).peers
-    second.incoming += [b"HTTP/1.0 200 Fine\r\nContent-Type: a/b\r\n\r\n", b"x" * 20000, b""]
-    assert pod.run(1000).log == ["200 b'Fine' a/b 20000", "a/b False"]
-    assert b"Authorization: Basic YTpi\r\n" in first.received
-    assert second.received == b"GET /y HTTP/1.0\r\nHost: b.example\r\nX-Id: 12ab\r\n\r\n"
-    assert (second.tls, pod.sockets) == (("b.example", b"", 1), {})
-
-
-@pytest.mark.parametrize(
-    "location", ["g", "./g/", "../g?y=/../z", "../../../g", "..", "?y", "/a/./g#s", "//b/g"]
-)
-def test_requests_resolves_a_relative_redirect_as_cpython_does(read, location):
-    url = "http://a/b/c/d?q"
-    pod = start(read(f"import requests\nrequests.get({url!r}, allow_redirects=True)"))
-    pod.peers[0].incoming.append(f"HTTP/1.0 302 Found\r\nLocation: {location}\r\n\r\n".encode())
-    second = pod.run(300).peers[1]
-    path = second.received.split()[1].decode()
-    assert f"http://{second.address[0]}{path}" == urldefrag(urljoin(url, location)).url
-
-
-def test_only_the_default_memory_of_requests_over_a_socket_holds_a_large_body(read):
-    program = read("import requests\nprint(requests.get('http://a/').headers)").program.script.program
-    assert programs.default_memory(program, is_device=False) == "128Ki"
-    assert limits.for_code(program, is_device=False) <= 64 << 10
-
-
-LIMITED = """
-    import requests
-    try:
-        response = requests.get("http://a.example/", max_bytes=3000, allow_redirects=True, stream=%s)
-        print(len(%s))
-    except OSError as error:
-        print(error.errno)
-"""
-READS = [
-    (False, "response.content"),
-    (True, "response.content"),
-    (True, "response.raw.read()"),
-    (True, "response.raw.readline()"),
-    (True, "response.raw.read(2000) + response.raw.read(2000)"),
-    (True, "bytes(response.raw.readinto(bytearray(4000)))"),
-]
-
-
-@pytest.mark.parametrize(("stream", "body"), READS)
-@pytest.mark.parametrize("has_length", [False, True])
-def test_requests_stops_reading_at_max_bytes(read, stream, body, has_length):
-    wanted = read(LIMITED % (stream, body))
-
-    def outcome(size):
-        head = b"HTTP/1.0 200 OK\r\n" + b"Content-Length: %d\r\n" % size * has_length + b"\r\n"
-        pod = start(wanted, greeting=[head, b"x" * size, b""]).run(300)
-        return pod.log, len(b"".join(pod.peers[0].incoming)), pod.peers[0].is_closed
-
-    assert outcome(3000)[0] == ["3000"]
-    assert outcome(3001)[0] == ["7"]
-    assert outcome(50000) == (["7"], 50000 if has_length else 50000 - 3001, True)
-
-
-def test_handlers_run_while_requests_waits_for_a_body(read):
-    wanted = read("""
-        import kube32, requests
-        kube32.route("/")(lambda request: "served")
-        print(requests.get("http://a.example/", allow_redirects=True).text)
-    """)
-    pod = start(wanted, greeting=[b"HTTP/1.0 200 OK\r\n\r\n"])
-    assert (pod.request("GET /"), pod.log) == ((200, "served"), [])
-    pod.peers[0].incoming += [b"late", b""]
-    assert pod.run(100).log == ["late"]
-
-
-def test_requests_through_the_node_sends_bytes_and_names_a_redirect(read):
-    main = """
-        import requests
-        print(len(requests.get("http://a.example/%d", headers={b"X-Id": b"12ab"}).content))
-        print(requests.get("http://a.example/moved").status_code)
-    """
-    calls = []
-    server = http_server(calls, lambda call: (200, bytes(int(call[1][17:]))) if call[2] else (302, b""))
-    log = start(read(main % 9000), k32_http_call=server).log
-    assert (log[0], "a redirect (302): pass allow_redirects" in log[-1]) == ("9000", True)
-    assert calls[0][2] == "X-Id: 12ab\r\n"
 
 
 def test_the_station_is_disconnected_until_it_connects(read):
@@ -343,14 +245,25 @@ def test_viper_that_is_not_translated_is_refused_by_name(read, line, subject):
 
 
 @pytest.mark.parametrize("others", [{}, {"boot": "print('boot')"}])
-def test_a_stored_module_is_named_in_the_log_and_by_deploy(read, tmp_path, others):
-    main = "import limits\nprint(limits.MOST)\nopen('limits.py', 'w').close()"
-    wanted = read(main, limits="MOST = 20", **others)
-    assert "main.py:3: import never runs a stored file such as limits.py" in notes(wanted)
+def test_a_stored_module_is_named_in_the_log(read, tmp_path, others):
+    wanted = read("import limits\nprint(limits.MOST)\nopen('log', 'w')", limits="MOST = 20", **others)
     boot = ["boot"] * len(others)
     assert App(wanted, tmp_path / "node").log == [*boot, "20"]
+    (tmp_path / "node/files/limits.py").write_text("MOST = 30")
     ignored = "[python] import ignores the stored file limits.py and runs the deployed one"
     assert App(wanted, tmp_path / "node").log == [*boot, ignored, "20"]
+
+
+@pytest.mark.parametrize("settings", ["", "storage: true"])
+@pytest.mark.parametrize(
+    "write",
+    ["open('limits.py', 'w')", "open('./%s.py' % limits.__name__, 'a')", "os.rename('new.py', 'limits.py')"],
+)
+def test_a_program_that_rewrites_a_module_is_told_why_it_cannot(read, tmp_path, settings, write):
+    wanted = read(f"import limits, os\nopen('new.py', 'w').close()\n{write}", settings, limits="MOST = 20")
+    assert "main.py:2: import never runs a stored file such as new.py" in notes(wanted)
+    assert "can't write limits.py: import runs only deployed code" in App(wanted, tmp_path / "node").log[-1]
+    assert [file.name for file in (tmp_path / "node/files").iterdir()] == ["new.py"]
 
 
 def test_a_module_that_only_a_string_names_is_packed(read):

@@ -4,7 +4,7 @@ import posixpath
 import time
 
 import pytest
-from tests.unit.python.rig import AGAIN, Pod, http_server
+from tests.unit.python.rig import AGAIN, Pod
 
 from kube32.console.errors import UserError
 from kube32.python import program
@@ -157,15 +157,6 @@ def test_ntptime_reads_the_clock_of_the_node(build, unix_ms, last_line):
     pod = Pod("", k32_unix_time_ms=lambda _: unix_ms)
     pod.files["/python/code"] = built.packed().encode()
     assert pod.run(2000).log[-1].endswith(last_line)
-
-
-def test_only_a_program_that_streams_a_response_pays_for_it(build):
-    source = "from urequests import get\nraw = get('http://a.example/'%s).raw\nprint(raw.read(2), raw.read())"
-    built = build(source % ", stream=True")
-    pod = Pod("", k32_http_call=http_server([], lambda _: (200, b"abc")))
-    pod.files["/python/code"] = built.packed().encode()
-    assert pod.run(100).log[-1] == "b'ab' b'c'"
-    assert len(build(source % "").library["requests.py"]) < len(built.library["requests.py"])
 
 
 def test_an_unused_demonstration_requests_no_pin_that_every_board_refuses(build):

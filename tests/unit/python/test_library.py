@@ -119,19 +119,9 @@ def test_state_is_saved_later_at_the_write_limit():
     assert pod.run(5000).state == b"[2]"
 
 
-@pytest.mark.parametrize(
-    ("max_bytes", "status", "expected"),
-    [(1 << 24, 200, "42"), (1 << 24, -7, "MemoryError"), (9, -7, "OSError")],
-)
-def test_a_call_uses_a_smaller_buffer_if_memory_is_short(max_bytes, status, expected):
-    source = f"""
-        import requests
-        try:
-            print(requests.get("http://a/", max_bytes={max_bytes}).text)
-        except Exception as error:
-            print(type(error).__name__)
-    """
-    assert Pod(source, k32_http_call=http_server([], lambda _: (status, b"42"))).log == [expected]
+def test_max_bytes_takes_no_memory_for_a_short_response():
+    source = f"import requests\nprint(requests.get('http://a/', max_bytes={1 << 24}).text)"
+    assert Pod(source, k32_http_call=http_server([], lambda _: (200, b"42"))).log == ["42"]
 
 
 def test_http_calls_and_their_errors():

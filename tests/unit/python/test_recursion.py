@@ -1,8 +1,11 @@
 """Recursion in C ends in a RuntimeError, at the same depth on every node."""
 
+import re
+
 from tests.unit.python import small_board
 from tests.unit.python.rig import Pod, packed
 
+from kube32.contract import paths
 from kube32.python.packing import archive
 
 PRELUDE = """
@@ -103,3 +106,33 @@ def test_a_regular_expression_matches_a_long_line(tmp_path):
     """
     with small_board.runner(tmp_path) as run:
         assert run(packed(source, archive.EXITS_AT_END).decode()) == [*["2000"] * 4, "endless"]
+
+
+DEPTHS = """
+def deepest(nest):
+    for depth in range(1, 999):
+        try:
+            nest(depth)
+        except RuntimeError:
+            return depth - 1
+def function(n): return n and function(n - 1)
+def built_in(n): return n and max([n - 1], key=built_in)
+class Stage:
+    def __init__(self, n): self.n = n
+    def __len__(self): return self.n and len(Stage(self.n - 1))
+    @property
+    def value(self): return self.n and Stage(self.n - 1).value
+def data(n):
+    first = second = 0
+    for _ in range(n):
+        first, second = [first], [second]
+    return repr(first), first == second
+print(*[deepest(nest) for nest in (function, lambda n: Stage(n).value, lambda n: len(Stage(n)), built_in, data)])
+"""
+
+
+def test_the_manual_has_the_measured_depths():
+    row = re.search(r"\| Nested calls \|(.*)", (paths.ROOT / "docs/reference/python.md").read_text())[1]
+    stated = [int(each) for each in re.findall(r"(\d+) (?:functions|getters|special|calls|levels)", row)]
+    measured = [int(each) for each in Pod(DEPTHS).log[0].split()]
+    assert all(least <= found < 1.5 * least for least, found in zip(stated, measured, strict=True)), measured

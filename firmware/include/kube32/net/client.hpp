@@ -70,6 +70,8 @@ class Client {
         std::string_view host = {}; // for the Host header, instead of the place's
         // From the first byte sent to the response's head. After it, the request fails as cut. 0: no limit.
         uint32_t response_ms = 0;
+        // Gets the head of an outside host's response, as Reader::lenient_head keeps it.
+        std::string *whole_head = nullptr;
         bool is_urgent = false; // it does not wait for other work to release memory
     };
     // Error of kind io when there is no connection, of kind cut when it ends without an answer. What the

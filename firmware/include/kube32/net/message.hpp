@@ -26,8 +26,9 @@ class Reader {
     enum class Found : uint8_t { head, end, broken, too_large };
     async::Task<Found> head(std::string &text);
     // The same for a response from outside the cluster, which may have large headers, bare line feeds and
-    // folded lines. `text` gets only the status line and the headers that frame the body.
-    async::Task<Found> lenient_head(std::string &text);
+    // folded lines. `text` gets only the status line and the headers that frame the body. `whole` gets all
+    // headers that fit `open_response_bytes`, and the number of the others.
+    async::Task<Found> lenient_head(std::string &text, std::string *whole = nullptr);
     // How the body behind it is framed, before it is read.
     void begin_body(Framing framing) {
         framing_ = framing;

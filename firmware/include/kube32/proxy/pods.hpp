@@ -4,6 +4,7 @@
 #include "kube32/async/task.hpp"
 #include "kube32/base/bytes.hpp"
 #include "kube32/generated/abi.hpp"
+#include "kube32/net/message.hpp"
 
 #include <memory>
 #include <string>
@@ -29,11 +30,9 @@ struct PodRequest {
 };
 
 // An answer's body, read as it arrives. Its sender learns when it goes.
-class Body {
+class Body : public net::BodySource {
   public:
     virtual ~Body() = default;
-    // Fills the front of `into`: how many bytes; 0 at the end, below zero when it is cut off.
-    virtual async::Task<int32_t> read(MutableBytes into) = 0;
 };
 
 enum class Fate : uint8_t {

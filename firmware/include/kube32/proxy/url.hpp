@@ -11,6 +11,7 @@ namespace kube32::proxy {
 struct Url {
     explicit Url(std::string_view text);
     std::string_view path() const { return std::string_view(target).substr(0, target.find('?')); }
+    uint16_t effective_port() const { return port != 0 ? port : is_secure ? 443 : 80; }
 
     bool is_valid = false;
     bool is_secure = false;

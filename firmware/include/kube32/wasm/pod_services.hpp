@@ -60,6 +60,15 @@ struct ServiceCall {
     std::string_view chain; // the pods that the request came through which is served now
 };
 
+// The arguments of k32_http_open. They lead into the pod's memory, and hold until the function returns.
+struct CallStart {
+    ServiceCall call;
+    Bytes roots;
+    int32_t body_bytes = 0; // -1: unknown
+    uint32_t timeout_ms = 0;
+    uint32_t flags = 0;
+};
+
 struct DeviceCall;
 class PodSockets;
 
@@ -72,6 +81,7 @@ struct Wish {
         room,    // the client to read what it has got
         answer,  // that of `call`, `ms` at most
         device,  // the end of what `call_device` has begun
+        news,    // an open call to advance, `ms` at most
     };
     Kind kind = Kind::turn;
     uint32_t ms = 0;
@@ -124,6 +134,13 @@ class PodServices {
     virtual FileTable &files() = 0;
     // Null for a container without sockets.
     virtual PodSockets *sockets() { return nullptr; }
+    // The calls of k32_http_open, with the results of the host functions.
+    virtual int32_t open_call(uint32_t, const CallStart &) { return abi::K32_ERR_NOTSUP; }
+    virtual int32_t send_to_call(uint32_t, Bytes) { return abi::K32_ERR_CONNRESET; }
+    virtual int32_t receive_from_call(uint32_t, MutableBytes, uint32_t) { return abi::K32_ERR_CONNRESET; }
+    // Whether it has not advanced since it gave K32_ERR_AGAIN.
+    virtual bool is_call_stalled(uint32_t) { return false; }
+    virtual void close_call(uint32_t) {}
     // The workload's saved state. 0, or an error of the ABI.
     virtual int32_t save_state(Bytes) { return abi::K32_ERR_NODEV; }
     virtual int32_t load_state(std::string &) { return abi::K32_ERR_NODEV; }

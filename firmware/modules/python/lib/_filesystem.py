@@ -82,6 +82,10 @@ def open_file(path: str, mode: str) -> object:
     name = name_of(path)
     if "r" not in mode and name in ("", "sd"):
         raise OSError(21, name)  # EISDIR
+    if name.endswith(".py") and ("r" not in mode or "+" in mode):
+        import _deployed
+
+        _deployed.check(name)
     if _USES_DATA:
         if "r" not in mode and any(each.startswith(name + "/") for each in DATA):
             raise OSError(21, name)

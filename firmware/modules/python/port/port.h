@@ -221,6 +221,8 @@ void block_without_callbacks(mp_int_t ms);
 void pod_sleep(mp_int_t ms, bool is_wakeable);
 // Waits until a socket may have become ready, but at most for a time. A negative time is endless.
 void wait_for_sockets(mp_int_t ms);
+// The same for an HTTP call that has given K32_ERR_AGAIN.
+void wait_for_call(uint32_t id);
 void wake_threads(void);
 void mark_threads(void);
 void reset_schedule(void);

@@ -27,6 +27,8 @@ enum {
     LONGEST_OVERRUN_MS = 750,
     // A blocking sleep looks for due callbacks this often.
     CALLBACK_POLL_MS = 2,
+    // The node's early tick ends this wait for an HTTP call, unless the call has been postponed.
+    CALL_POLL_MS = 250,
     JOB_STACK_BYTES = 1536,
 };
 
@@ -415,6 +417,19 @@ void wait_for_sockets(mp_int_t ms) {
         ms = MIN((mp_uint_t)ms, SHORTEST_SUSPENSION_MS);
     }
     pod_sleep(ms, can_suspend());
+}
+
+void wait_for_call(uint32_t id) {
+    if (can_suspend()) {
+        wait_for_sockets(CALL_POLL_MS);
+        return;
+    }
+    const uint32_t ms = run_callbacks(false) || is_alive(THREAD_JOB) ? CALLBACK_POLL_MS : CALL_POLL_MS;
+    flush_old_line(ms);
+    const int64_t before = k32_time_ms();
+    k32_http_wait(id, ms);
+    checked_ms += k32_time_ms() - before;
+    request_check();
 }
 
 // A handler may have scheduled an asyncio task.

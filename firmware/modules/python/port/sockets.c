@@ -1,17 +1,20 @@
-// The socket functions for ../lib/_net.py. They are one Python function, because each name of the runtime
-// takes heap from every program of the flat runtime.
+// The functions for ../lib/_net.py and ../lib/_http.py. They are one Python function, because each name of
+// the runtime takes heap from every program of the flat runtime.
 #include "py/gc.h"
 
+#include "host_functions.h"
 #include "port.h"
 
 enum { NET_CONNECT, NET_ACCEPT, NET_SEND, NET_RECV, NET_STATUS, NET_TLS, NET_CLOSE, NET_WAIT, NET_GUARD };
-enum { MOST_ARGUMENTS = 5 };
+enum { HTTP_OPEN = NET_GUARD + 1, HTTP_SEND, HTTP_RECV, HTTP_CLOSE };
+enum { MOST_ARGUMENTS = 9 };
 
-// Closes its socket when it is collected. The links are inverted, so that the list keeps no guard alive.
+// Closes its socket, or with a negative id its HTTP call, when it is collected. The links are inverted, so
+// that the list keeps no guard alive.
 typedef struct {
     mp_obj_base_t base;
     uintptr_t next;
-    uint32_t id;
+    int32_t id;
 } Guard;
 
 static uintptr_t first_guard;
@@ -20,14 +23,22 @@ bool uses_sockets(void) {
     return first_guard != 0;
 }
 
-// A freed guard is still intact, because nothing has been allocated since the collection.
-void close_dropped_sockets(bool is_heap_gone) {
+// A pod may have migrated to a node that lacks the functions.
+static __attribute__((noinline)) bool has_open_calls(void) {
+    return k32_env_get(VARIABLE_HTTP_OPEN, sizeof VARIABLE_HTTP_OPEN - 1, NULL, 0) >= 0;
+}
+
+// Those that have been collected, that of the call `id`, or all. A freed guard is still intact, because
+// nothing has been allocated since the collection.
+static __attribute__((noinline)) void close_guarded(bool is_heap_gone, int32_t id) {
     uintptr_t *link = &first_guard;
     while (*link) {
         Guard *guard = (Guard *)~*link;
-        if (is_heap_gone || !gc_nbytes(guard)) {
-            if (guard->id) {
+        if (is_heap_gone || guard->id == id || !gc_nbytes(guard)) {
+            if (guard->id > 0) {
                 k32_net_close(guard->id);
+            } else if (guard->id && has_open_calls()) {
+                k32_http_close(guard->id);
             }
             *link = guard->next;
         } else {
@@ -36,12 +47,38 @@ void close_dropped_sockets(bool is_heap_gone) {
     }
 }
 
+void close_dropped_sockets(bool is_heap_gone) {
+    close_guarded(is_heap_gone, INT32_MIN);
+}
+
 static mp_obj_t new_guard(uint32_t id) {
     Guard *guard = mp_obj_malloc(Guard, &mp_type_object);
     guard->id = id;
     guard->next = first_guard;
     first_guard = ~(uintptr_t)guard;
     return MP_OBJ_FROM_PTR(guard);
+}
+
+// After K32_ERR_AGAIN it has waited, or the thread is about to be suspended.
+static int32_t perform_call(uint32_t operation, const uintptr_t *a) {
+    int32_t result = K32_ERR_CONNRESET;
+    if (operation == HTTP_CLOSE) {
+        close_guarded(false, a[0]);
+    } else if (!has_open_calls()) {
+        return result;
+    } else if (operation == HTTP_OPEN) {
+        result = k32_http_open(a[0], (void *)a[1], a[2], (void *)a[3], a[4], (void *)a[5], a[6], (void *)a[7],
+                               a[8], a[9], a[10], a[11]);
+    } else if (operation == HTTP_SEND) {
+        result = k32_http_send(a[0], (void *)a[1], a[2]);
+    } else {
+        result = k32_http_recv(a[0], (void *)a[1], a[2], a[3]);
+    }
+    if (result == K32_ERR_AGAIN) {
+        end_replay();
+        wait_for_call(a[0]);
+    }
+    return result;
 }
 
 static int32_t perform(uint32_t operation, const uintptr_t *a) {
@@ -60,10 +97,12 @@ static int32_t perform(uint32_t operation, const uintptr_t *a) {
         return k32_net_tls(a[0], (void *)a[1], a[2], (void *)a[3], a[4], a[5]);
     case NET_CLOSE:
         return k32_net_close(a[0]);
-    default:
+    case NET_WAIT:
         end_replay();
         wait_for_sockets(a[0]);
         return 0;
+    default:
+        return perform_call(operation, a);
     }
 }
 

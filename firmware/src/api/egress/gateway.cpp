@@ -8,7 +8,6 @@
 #include "kube32/base/node_log.hpp"
 #include "kube32/generated/messages_egress.hpp"
 #include "kube32/generated/messages_sockets.hpp"
-#include "kube32/generated/messages_tls.hpp"
 #include "kube32/generated/names.hpp"
 #include "kube32/net/resolver.hpp"
 #include "kube32/net/server.hpp"
@@ -29,6 +28,10 @@ Value settings_of(const Cluster &cluster) {
 int64_t number_in(const Call &call, const char *name, int64_t most) {
     const int64_t number = parse_integer(call.q(name)).value_or(-1);
     return number < 0 || number > most ? -1 : number;
+}
+
+Value denial(int32_t error, Arg cause) {
+    return make_json("{error:$,cause:$}", error, cause);
 }
 
 void log_denial(const Call &call, std::string_view host, int64_t port, Arg reason) {
@@ -53,8 +56,6 @@ std::optional<net::Place> mock_server() {
 #endif
 
 namespace {
-
-constexpr int most_calls = 2; // each takes a socket
 
 Failure find_caller(const Call &call, bool is_for_socket, Value &pod) {
     pod = call.cluster.get(Kind::Pod, call.q("pod"));
@@ -129,164 +130,201 @@ Answer review(const Call &call, const Value &caller) {
                                                  : review_service(call, caller, port));
 }
 
-// One call to the outside. Functions return 0 or an error of the pod ABI.
-class Outbound {
-  public:
-    Outbound(Call &call, const Value &caller, const net::RequestHead &head)
-        : call_(call), caller_(caller), head_(head), url_(head.target) {
-        call.cluster.gateway->calls++;
-    }
-    ~Outbound() { call_.cluster.gateway->calls--; }
-    bool is_valid() const { return url_.is_valid; }
-    // Of an error, if its number does not tell.
-    const std::string &cause() const { return cause_; }
-
-    // Streams at most `left` bytes of the response to the node.
-    async::Task<int32_t> run(std::string_view body, uint64_t left) {
-        if (call_.cluster.gateway->calls > most_calls) {
-            co_return abi::K32_ERR_BUSY;
-        }
-        int32_t refusal = 0;
 #ifdef __linux__
-        refusal = co_await ask_for_mock();
+// Under `kube32-cli test`, its server takes the place of the mocked hosts. False for a real host.
+async::Task<Value> ask_for_mock(async::Loop &loop, std::string path) {
+    const auto mocks = mock_server();
+    if (!mocks) {
+        co_return Value();
+    }
+    net::Client client(loop, *mocks);
+    net::Client::Request question;
+    question.target = path;
+    const auto verdict = co_await client.ask(question);
+    if (!verdict) {
+        co_return denial(abi::K32_ERR_HOSTUNREACH, "");
+    }
+    if (verdict->head.status == 404) {
+        co_return Value();
+    }
+    if (verdict->head.status != 200) {
+        co_return denial(abi::K32_ERR_PERM, "the test has no mock for this host");
+    }
+    co_return make_json("{address:$,port:$,mock:true}", mocks->host, mocks->port);
+}
 #endif
-        if (refusal == 0 && !is_mocked_) {
-            const auto address = co_await net::resolve(call_.cluster.loop, url_.host);
-            refusal = address ? prepare(*address) : abi::K32_ERR_NOENT;
+
+// The address and the port to connect to and the cluster's roots, or an error of the pod ABI and its cause.
+async::Task<Value> destination_of(const Call &call, const Value &caller, std::string host, int64_t port) {
+#ifdef __linux__
+    Value mock = co_await ask_for_mock(call.cluster.loop, "/" + host);
+    if (mock) {
+        co_return mock;
+    }
+#endif
+    const auto address = co_await net::resolve(call.cluster.loop, host);
+    if (!address) {
+        co_return denial(abi::K32_ERR_NOENT, "");
+    }
+    char dotted[16] = "";
+    inet_ntop(AF_INET, &*address, dotted, sizeof dotted);
+    const Value verdict = review_address(call, caller, dotted, port);
+    if (!verdict["allowed"]) {
+        co_return denial(abi::K32_ERR_PERM, text::egress::policy);
+    }
+    const Value settings = settings_of(call.cluster);
+    if (is_protected(dotted, settings["allow"].str(), bool(verdict["node"]))) {
+        const std::string cause = say(text::egress::guarded, allow_setting);
+        log_denial(call, dotted, port, cause);
+        co_return denial(abi::K32_ERR_PERM, cause);
+    }
+    co_return make_json("{address:$,port:$,roots:$}", std::string_view(dotted), port,
+                        settings["ca.crt"].str());
+}
+
+// For a board that can connect by itself. An empty verdict tells it to send the call here instead.
+async::Task<Answer> review_callee(const Call &call, const Value &caller) {
+    const int64_t port = number_in(call, "port", UINT16_MAX);
+    if (port <= 0 || !proxy::Url(cat("http://", call.q("callee"))).is_valid) {
+        co_return bad_request(text::egress::malformed);
+    }
+    const Value verdict = co_await destination_of(call, caller, std::string(call.q("callee")), port);
+    // Loopback means the computer of the control plane.
+    const Value node = call.cluster.get(Kind::Node, node_of(caller));
+    const bool is_here = bool(node.at("status.addresses").find("address", "127.0.0.1"));
+    const bool is_out_of_reach = verdict["address"].str().starts_with("127.") && !is_here;
+    co_return Answer(200, verdict["mock"] || is_out_of_reach ? Value::object() : verdict);
+}
+
+// The node's end of a call that the control plane makes for it.
+class Relayed final : public proxy::Transfer {
+  public:
+    // `body` has been read, and the rest is to come from `node`.
+    Relayed(net::Exchange &node, std::string_view body) : node_(node), body_(body) {}
+
+    async::Task<int32_t> read(MutableBytes into) override {
+        if (wants_head) {
+            const int32_t got = co_await node_.read(into);
+            co_return got;
         }
-        if (refusal != 0) {
-            co_return refusal;
+        const size_t count = body_.copy(reinterpret_cast<char *>(into.data()), into.size());
+        body_.remove_prefix(count);
+        co_return int32_t(count);
+    }
+
+    void begin(uint32_t status, int64_t) override {
+        node_.begin(200);
+        node_.header(names::header_egress_result, decimal(status));
+        if (wants_head) {
+            node_.header("Content-Type", "message/http");
         }
-        net::Client client(call_.cluster.loop, place_);
-        auto response = co_await client.ask(request(body));
-        if (!response) {
-            const int32_t error = result_of(response.error());
-            if (error == abi::K32_ERR_CERT) {
-                cause_ = response.error().text();
-            }
-            co_return error;
+        node_.body_in_pieces();
+    }
+
+    async::Task<int32_t> write(Bytes piece) override {
+        const uint64_t left = wants_head ? UINT64_MAX : uint64_t(most_bytes) + 1 - passed_;
+        piece = piece.first(size_t(std::min<uint64_t>(piece.size(), left)));
+        passed_ += piece.size();
+        const bool is_sent = co_await node_.write(piece);
+        if (!is_sent) {
+            co_return abi::K32_ERR_IO;
         }
-        net::Exchange &node = *call_.exchange;
-        node.begin(200);
-        node.header(names::header_egress_result, decimal(response->head.status));
-        node.body_in_pieces();
-        std::array<uint8_t, 1024> piece;
-        for (int32_t got = 1; got > 0 && left > 0; left -= uint64_t(got)) {
-            got = co_await response->read(
-                std::span(piece).first(size_t(std::min<uint64_t>(left, piece.size()))));
-            const bool is_passed = got >= 0 && co_await node.write(Bytes(piece).first(size_t(got)));
-            if (!is_passed) {
-                co_return abi::K32_ERR_IO;
-            }
-        }
-        co_await node.end();
-        co_return 0;
+        co_return piece.size() == left ? enough : 0;
     }
 
   private:
-#ifdef __linux__
-    // Under `kube32-cli test`, its server takes the place of the mocked hosts.
-    async::Task<int32_t> ask_for_mock() {
-        const auto mocks = mock_server();
-        if (!mocks) {
-            co_return 0;
-        }
-        net::Client client(call_.cluster.loop, *mocks);
-        const std::string path = "/" + url_.host;
-        net::Client::Request question;
-        question.target = path;
-        const auto verdict = co_await client.ask(question);
-        if (!verdict) {
-            co_return abi::K32_ERR_HOSTUNREACH;
-        }
-        if (verdict->head.status == 404) {
-            co_return 0;
-        }
-        if (verdict->head.status != 200) {
-            cause_ = "the test has no mock for this host";
-            co_return abi::K32_ERR_PERM;
-        }
-        is_mocked_ = true;
-        place_ = *mocks;
-        co_return 0;
-    }
-#endif
-
-    // The address that is checked is the one that is connected to.
-    int32_t prepare(uint32_t address) {
-        char dotted[16] = "";
-        inet_ntop(AF_INET, &address, dotted, sizeof dotted);
-        place_.host = dotted;
-        place_.is_outside = true;
-        place_.port = url_.port != 0 ? url_.port : url_.is_secure ? 443 : 80;
-        const Value verdict = review_address(call_, caller_, place_.host, place_.port);
-        if (!verdict["allowed"]) {
-            cause_ = text::egress::policy.text;
-            return abi::K32_ERR_PERM;
-        }
-        const Value settings = settings_of(call_.cluster);
-        if (is_protected(place_.host, settings["allow"].str(), bool(verdict["node"]))) {
-            cause_ = say(text::egress::guarded, allow_setting);
-            log_denial(call_, place_.host, place_.port, cause_);
-            return abi::K32_ERR_PERM;
-        }
-        return url_.is_secure ? trust(settings["ca.crt"].str()) : 0;
-    }
-
-    int32_t trust(std::string_view roots) {
-        if (check_memory(net::outside_session_bytes(roots))) {
-            return abi::K32_ERR_NOMEM;
-        }
-        auto made = net::Tls::for_outside(
-            {.roots = roots, .uses_public_roots = true, .remedy = text::tls::cluster_root.text});
-        if (!made) {
-            return abi::K32_ERR_NOMEM;
-        }
-        tls_ = std::move(*made);
-        place_.tls = tls_.get();
-        place_.server_name = url_.host;
-        return 0;
-    }
-
-    net::Client::Request request(std::string_view body) {
-        for (const net::Header &header : head_.headers) {
-            if (proxy::is_for_servers(header.name)) {
-                headers_.push_back(header);
-            }
-        }
-        if (body.empty() && WordList("POST PUT PATCH").has(head_.method)) {
-            headers_.push_back({"Content-Length", "0"});
-        }
-        return {.method = head_.method,
-                .target = is_mocked_ ? std::string_view(head_.target) : std::string_view(url_.target),
-                .headers = headers_,
-                .body = body,
-                .host = url_.authority};
-    }
-
-    static int32_t result_of(const Error &error) {
-        switch (error.cause()) {
-        case ErrorCause::untrusted_certificate:
-            return abi::K32_ERR_CERT;
-        case ErrorCause::tls:
-            return abi::K32_ERR_TLS;
-        case ErrorCause::connection_refused:
-            return abi::K32_ERR_CONNREFUSED;
-        default:
-            return error.kind() == ErrorKind::cut ? abi::K32_ERR_IO : abi::K32_ERR_HOSTUNREACH;
-        }
-    }
-
-    Call &call_;
-    const Value &caller_;
-    const net::RequestHead &head_;
-    const proxy::Url url_;
-    std::unique_ptr<net::Tls> tls_;
-    net::Place place_;
-    std::vector<net::Header> headers_;
-    std::string cause_;
-    bool is_mocked_ = false;
+    net::Exchange &node_;
+    std::string_view body_;
+    uint64_t passed_ = 0;
 };
+
+// Returns the status, or an error of the pod ABI.
+async::Task<int32_t> call_for_node(Call &call, const Value &caller, const net::RequestHead &head,
+                                   Relayed &relayed, std::string &cause) {
+    proxy::Outbound outbound(call.cluster.loop, call.cluster.gateway->slots, relayed);
+    const proxy::Url url(head.target);
+    const Value verdict = co_await destination_of(call, caller, url.host, url.effective_port());
+    if (verdict["error"]) {
+        cause = verdict["cause"].str();
+        co_return int32_t(verdict["error"].integer());
+    }
+    const proxy::Destination to{std::string(verdict["address"].str()), uint16_t(verdict["port"].integer()),
+                                std::string(verdict["roots"].str()), bool(verdict["mock"])};
+    proxy::PodRequest request;
+    request.method = head.method;
+    request.target = head.target;
+    for (const net::Header &header : head.headers) {
+        if (proxy::is_for_servers(header.name) ||
+            (relayed.wants_head && net::same_name(header.name, "host"))) {
+            request.headers.emplace_back(header.name, header.value);
+        }
+    }
+    const int32_t status = co_await outbound.run(request, to, cause);
+    if (status > 0) {
+        co_await call.exchange->end();
+    }
+    co_return status;
+}
+
+// Reads the pod's roots and the head of its request into `call.body`.
+async::Task<Failure> read_start(Call &call, int64_t size) {
+    if (size <= 0) {
+        co_return bad_request(text::egress::malformed);
+    }
+    K32_CO_TRY(check_memory(size_t(size)));
+    call.body.resize(size_t(size));
+    for (size_t at = 0; at < call.body.size();) {
+        const MutableBytes rest(reinterpret_cast<uint8_t *>(call.body.data()) + at, call.body.size() - at);
+        const int32_t got = co_await call.exchange->read(rest);
+        if (got <= 0) {
+            co_return call.incomplete_body();
+        }
+        at += size_t(got);
+    }
+    co_return Failure();
+}
+
+// With `head`, the call is one of k32_http_open. Its body is then streamed, and its response has a head.
+async::Task<Answer> relay(Call &call, const Value &caller) {
+    const bool is_open = !call.q("head").empty();
+    auto reading = is_open ? read_start(call, number_in(call, "head", abi::request_bytes))
+                           : call.read_body(2 * abi::request_bytes);
+    K32_CO_TRY(co_await reading);
+    const int64_t roots_bytes = is_open ? number_in(call, "skip", int64_t(call.body.size())) : 0;
+    const std::string_view message =
+        std::string_view(call.body).substr(size_t(std::max<int64_t>(roots_bytes, 0)));
+    const size_t head_bytes = net::head_end(message);
+    net::RequestHead head;
+    const net::Fault fault = net::read_request(message.substr(0, head_bytes), limits::api_header_count, head);
+    const int64_t timeout_ms = number_in(call, "timeout", abi::call_timeout_max_ms);
+    const int64_t limit = number_in(call, "limit", UINT32_MAX);
+    if (fault != net::Fault::none || !proxy::Url(head.target).is_valid || timeout_ms < 0 || limit < 0 ||
+        roots_bytes < 0) {
+        co_return bad_request(text::egress::malformed);
+    }
+    Relayed relayed(*call.exchange, message.substr(head_bytes));
+    relayed.body_bytes = int64_t(message.size() - head_bytes);
+    relayed.most_bytes = uint32_t(limit);
+    if (is_open) {
+        const net::Framing framing = call.exchange->request.body;
+        const bool is_known = framing.kind == net::Framing::Kind::length;
+        relayed.body_bytes = is_known ? int64_t(framing.length - call.body.size()) : -1;
+        relayed.roots = std::string_view(call.body).substr(0, size_t(roots_bytes));
+        relayed.verifies = !call.flag("unverified");
+        relayed.wants_head = true;
+        relayed.is_stream = call.flag("stream");
+    }
+    std::string cause;
+    const auto result = co_await async::within(call.cluster.loop, is_open ? UINT32_MAX : uint64_t(timeout_ms),
+                                               call_for_node(call, caller, head, relayed, cause));
+    if (call.exchange->has_begun()) {
+        co_return Answer();
+    }
+    Answer failed(200, "application/octet-stream", "");
+    failed.headers.set(names::header_egress_result, decimal(result.value_or(abi::K32_ERR_TIMEOUT)));
+    failed.headers.set_or_erase(names::header_egress_cause, cause);
+    co_return std::move(failed);
+}
 
 async::Task<Answer> handle(Call &call) {
     Value caller;
@@ -298,26 +336,8 @@ async::Task<Answer> handle(Call &call) {
     if (!call.q("service").empty() || !call.q("address").empty()) {
         co_return review(call, caller);
     }
-    K32_CO_TRY(co_await call.read_body(2 * abi::request_bytes));
-    const std::string_view message = call.body;
-    const size_t head_bytes = net::head_end(message);
-    net::RequestHead head;
-    const net::Fault fault = net::read_request(message.substr(0, head_bytes), limits::api_header_count, head);
-    const int64_t timeout_ms = number_in(call, "timeout", abi::call_timeout_max_ms);
-    const int64_t limit = number_in(call, "limit", UINT32_MAX);
-    Outbound outbound(call, caller, head);
-    if (fault != net::Fault::none || !outbound.is_valid() || timeout_ms < 0 || limit < 0) {
-        co_return bad_request(text::egress::malformed);
-    }
-    const auto result = co_await async::within(call.cluster.loop, uint64_t(timeout_ms),
-                                               outbound.run(message.substr(head_bytes), uint64_t(limit) + 1));
-    if (call.exchange->has_begun()) {
-        co_return Answer();
-    }
-    Answer failed(200, "application/octet-stream", "");
-    failed.headers.set(names::header_egress_result, decimal(result.value_or(abi::K32_ERR_TIMEOUT)));
-    failed.headers.set_or_erase(names::header_egress_cause, outbound.cause());
-    co_return std::move(failed);
+    auto serving = call.q("callee").empty() ? relay(call, caller) : review_callee(call, caller);
+    co_return co_await serving;
 }
 
 } // namespace

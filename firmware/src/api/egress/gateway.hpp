@@ -3,14 +3,14 @@
 
 #include "kube32/api/call.hpp"
 #include "kube32/api/egress.hpp"
-#include "kube32/net/client.hpp"
+#include "kube32/proxy/outbound.hpp"
 
 #include <optional>
 
 namespace kube32::api::egress {
 
 struct Gateway final : Component {
-    int calls = 0;
+    proxy::OutboundSlots slots{2};
     std::string last_denial;
     Value api_hosts;
     Value api_ports;
@@ -24,6 +24,8 @@ inline constexpr const char *allow_setting = "data.allow in ConfigMap kube-syste
 Value settings_of(const Cluster &cluster);
 // Of a query parameter; -1 if it is missing or out of range.
 int64_t number_in(const Call &call, const char *name, int64_t most);
+// A verdict with an error of the pod ABI.
+Value denial(int32_t error, Arg cause);
 // Repeats are dropped, so that a pod that retries does not flood the log.
 void log_denial(const Call &call, std::string_view host, int64_t port, Arg reason);
 #ifdef __linux__

@@ -29,10 +29,6 @@ bool has_grant(const Value &pod, std::string_view host, std::string_view place, 
     return false;
 }
 
-Value denial(int32_t error, Arg cause) {
-    return make_json("{error:$,cause:$}", error, cause);
-}
-
 Value verdict_on(const Call &call, const Value &caller, uint32_t address, int64_t port, bool is_udp) {
     char dotted[16] = "";
     inet_ntop(AF_INET, &address, dotted, sizeof dotted);

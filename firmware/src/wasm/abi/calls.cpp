@@ -1,4 +1,4 @@
-// k32_http_call: a pod asks a Service. The call pauses until the node has the answer.
+// A pod's HTTP calls. k32_http_call pauses until the node has the response, and k32_http_open does not.
 #include "host_call.hpp"
 
 namespace kube32::wasm {
@@ -51,6 +51,23 @@ bool is_url(std::string_view url) {
 
 } // namespace
 
+// From the method, the URL and the headers at `at`, whose ranges have been checked. False if one is invalid.
+bool HostCall::read_call(const uint32_t *at, ServiceCall &call) {
+    const std::string_view url = text(at[2], at[3]);
+    call.method = text(at[0], at[1]);
+    call.url = url.substr(0, url.find('#'));
+    call.headers = text(at[4], at[5]);
+    if (const Request *request = host.response_.request) {
+        for (const RequestHeader &header : request->headers) {
+            if (same_name(header.name, header_chain)) {
+                call.chain = header.value;
+                break;
+            }
+        }
+    }
+    return std::all_of(call.method.begin(), call.method.end(), is_letter) && is_url(url);
+}
+
 uint64_t HostCall::k32_http_call() {
     host.http_status_ = 0;
     if (denied()) {
@@ -74,24 +91,15 @@ uint64_t HostCall::k32_http_call() {
     if (!memory.holds(a[10], 4)) {
         return result(K32_ERR_FAULT);
     }
-    const std::string_view method = text(a[0], a[1]);
-    const std::string_view url = text(a[2], a[3]);
-    if (!std::all_of(method.begin(), method.end(), is_letter) || !is_url(url)) {
+    Wish wish{Wish::Kind::answer, call_timeout_ms, 0, {}};
+    if (!read_call(a, wish.call)) {
         return result(K32_ERR_INVAL);
     }
-    Wish wish{Wish::Kind::answer, call_timeout_ms, 0, {}};
     if (int32_t(a[11]) > 0) {
         wish.ms = std::min(a[11], call_timeout_max_ms);
     }
-    wish.call = {method, url.substr(0, url.find('#')), text(a[4], a[5]), bytes(a[6], a[7]), a[9], {}};
-    if (const Request *request = host.response_.request) {
-        for (const RequestHeader &header : request->headers) {
-            if (same_name(header.name, header_chain)) {
-                wish.call.chain = header.value;
-                break;
-            }
-        }
-    }
+    wish.call.body = bytes(a[6], a[7]);
+    wish.call.capacity = a[9];
     return pause(wish);
 }
 
@@ -118,6 +126,62 @@ uint64_t HostCall::k32_pod_serial() {
 
 uint64_t HostCall::k32_http_status() {
     return result(host.http_status_);
+}
+
+uint64_t HostCall::k32_http_open() {
+    if (denied()) {
+        return result(K32_ERR_PERM);
+    }
+    for (uint32_t place = 1; place <= 7; place += 2) {
+        if (!memory.holds(a[place], a[place + 1])) {
+            return result(K32_ERR_FAULT);
+        }
+    }
+    if (a[2] > method_bytes || uint64_t(a[4]) + a[6] > open_request_bytes || a[8] > net_roots_bytes) {
+        return result(K32_ERR_NAMETOOLONG);
+    }
+    CallStart start{{}, bytes(a[7], a[8]), int32_t(a[9]), a[10], a[11]};
+    constexpr uint32_t known_flags =
+        K32_HTTP_STREAM | K32_HTTP_MAY_WAIT | K32_HTTP_UNVERIFIED | K32_HTTP_OUTSIDE;
+    const bool has_unknown_flags = (start.flags & ~known_flags) != 0;
+    if (a[2] == 0 || !read_call(a + 1, start.call) || start.body_bytes < -1 || has_unknown_flags) {
+        return result(K32_ERR_INVAL);
+    }
+    if (start.timeout_ms > call_timeout_max_ms || uint32_t(start.body_bytes) > stream_bytes) {
+        start.flags |= K32_HTTP_STREAM;
+    }
+    const uint32_t most_ms = (start.flags & K32_HTTP_STREAM) != 0 ? stream_timeout_ms : call_timeout_max_ms;
+    start.timeout_ms = start.timeout_ms == 0 ? most_ms : std::min(start.timeout_ms, most_ms);
+    return result(services().open_call(a[0], start));
+}
+
+uint64_t HostCall::k32_http_send() {
+    if (!memory.holds(a[1], a[2])) {
+        return result(K32_ERR_FAULT);
+    }
+    return result(services().send_to_call(a[0], bytes(a[1], a[2])));
+}
+
+uint64_t HostCall::k32_http_recv() {
+    if (!memory.holds(a[1], a[2])) {
+        return result(K32_ERR_FAULT);
+    }
+    if ((a[3] & ~uint32_t(K32_HTTP_STREAM)) != 0) {
+        return result(K32_ERR_INVAL);
+    }
+    return result(services().receive_from_call(a[0], room(a[1], a[2]), a[3]));
+}
+
+uint64_t HostCall::k32_http_wait() {
+    if (!services().is_call_stalled(a[0])) {
+        return 0;
+    }
+    return pause({Wish::Kind::news, std::min(a[1], call_timeout_max_ms), 0, {}});
+}
+
+uint64_t HostCall::k32_http_close() {
+    services().close_call(a[0]);
+    return 0;
 }
 
 } // namespace kube32::wasm

@@ -73,6 +73,7 @@ struct HostCall {
     uint64_t send();
     void send_head();
     // call
+    bool read_call(const uint32_t *at, ServiceCall &call);
     uint64_t answered(const Outcome &outcome);
     // events
     uint64_t publish(uint32_t most);

@@ -1,13 +1,14 @@
 """Handles POST /apis/kube32.io/v1/egress?pod=NAMESPACE/NAME, by which a node acts for one of its pods.
 
-With `port` and `address` or `service` it tells what NetworkPolicy allows. With `timeout` and `limit` it sends the
-HTTP request in the body to a host outside the cluster, for a board. With `host`, `port` and `protocol` it reviews
+With `port` and `address` or `service` it tells what NetworkPolicy allows. With `callee` and `port` it tells a board
+where to connect for a call. With `timeout` and `limit` it sends the HTTP request in the body to a host outside the
+cluster, for a board that cannot, and with `head` it streams both bodies. With `host`, `port` and `protocol` it reviews
 the destination of a socket, and with `roots` it gives the certificates that a socket's TLS trusts.
 """
 
 import asyncio
 import re
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from kube32.api.cluster import Cluster
 from kube32.api.http import Request, Response
@@ -15,14 +16,18 @@ from kube32.api.rbac.authorizer import node_of
 from kube32.api.routes import RequestInfo
 from kube32.api.status import bad_request, dump, forbidden_because, method_not_allowed
 from kube32.api.subresources import _socket_review
+from kube32.api.subresources._relayed_call import RelayedCall, read_start
 from kube32.contract import ABI, NAMES, resource_of, text
+from kube32.egress.mocks import has_mocks
 from kube32.egress.policy import Destination, allows, is_isolated, port_number
 from kube32.model import destinations
 from kube32.model.devices import service_spec
 from kube32.model.grants import grants_of
 from kube32.model.label_selectors import selects
 from kube32.model.objects import Obj, labels_of, name_of, namespace_of, spec_of, status_of
+from kube32.net.hosts import is_loopback
 from kube32.net.service_call import ServiceCall
+from kube32.net.transfer import TransferOptions
 
 _MESSAGE = re.compile(
     rb"([A-Z]+) (https?://[A-Za-z0-9.-]+(?::([0-9]{1,5}))?(?:[/?][!-~]*)?) HTTP/1\.1\r\n((?:[^\r\n]+\r\n)*)\r\n(.*)",
@@ -47,6 +52,19 @@ class _Caller:
             "allowed": self._logged(self._allows(Destination(address, port)), f"{address}:{port}"),
             "node": address in nodes,
         }
+
+    async def review_callee(self, host: str, port: int) -> Obj:
+        """An empty verdict tells the board to send the call here instead."""
+        if has_mocks():
+            return {}
+        address = await self.cluster.dialer.approve(self.name, host, port, self.review_address)
+        if not isinstance(address, str):
+            return {"error": address[0], "cause": address[1].decode()}
+        node = _get(self.cluster, "Node", "", spec_of(self.pod)["nodeName"])
+        is_here = any(row.get("address") == "127.0.0.1" for row in status_of(node).get("addresses") or ())
+        if is_loopback(address) and not is_here:
+            return {}  # it means this computer
+        return {"address": address, "port": port, "roots": self.cluster.dialer._roots}
 
     def review_service(self, service: str, port: int) -> Obj:
         namespace, _, name = service.partition("/")
@@ -100,21 +118,56 @@ async def handle(cluster: Cluster, request: Request, info: RequestInfo) -> Respo
         return Response(200, dump(caller.review_service(service, _number(request, "port", _LAST_PORT))))
     if address := request.q("address"):
         return Response(200, dump(await caller.review_address(address, _number(request, "port", _LAST_PORT))))
+    if callee := request.q("callee"):
+        port = _number(request, "port", _LAST_PORT)
+        if not port or not re.fullmatch(r"[A-Za-z0-9.-]+", callee):
+            raise bad_request(text.egress.malformed())
+        return Response(200, dump(await caller.review_callee(callee, port)))
+    if request.q("head"):
+        return await _relay_open_call(caller, request)
     limit, most = _number(request, "limit", 0xFFFFFFFF), cluster.limits.pod_response_body_bytes
-    call = await _read_call(request, min(limit, most))
+    timeout_ms = _number(request, "timeout", ABI.limits["call_timeout_max_ms"])
+    call = _call_in(await request.body(2 * ABI.limits["request_bytes"]), timeout_ms, min(limit, most))
     try:
         async with asyncio.timeout(call.timeout_s):
             result, body = await cluster.dialer.call(caller.name, call, caller.review_address)
     except TimeoutError:
         result, body = ABI.errors["K32_ERR_TIMEOUT"], b""
-    headers = {}
+    if result > 0 and most < len(body) <= limit:  # the pod would take a truncated body for a whole one
+        result, body = ABI.errors["K32_ERR_NOMEM"], b""
+    return _whole_response(result, body)
+
+
+def _whole_response(result: int, body: bytes) -> Response:
+    headers = {NAMES.header_egress_result: str(result)}
     if result < 0 and body:
         headers[NAMES.header_egress_cause], body = body.decode(), b""
-    if most < len(body) <= limit:  # the pod would take a truncated body for a whole one
-        result, body = ABI.errors["K32_ERR_NOMEM"], b""
-    return Response(
-        200, body, headers | {NAMES.header_egress_result: str(result)}, "application/octet-stream"
+    return Response(200, body, headers, "application/octet-stream")
+
+
+async def _relay_open_call(caller: _Caller, request: Request) -> Response:
+    """The body starts with `head` bytes: `skip` bytes of roots, and the head of the pod's request."""
+    size = _number(request, "head", ABI.limits["request_bytes"])
+    roots_bytes = _number(request, "skip", size)
+    start, rest = await read_start(request, size)
+    body_bytes = None if request.content_length is None else request.content_length - size
+    relayed = RelayedCall(
+        TransferOptions(body_bytes, start[:roots_bytes], not request.flag("unverified")), rest
     )
+    timeout_ms = ABI.limits["stream_timeout_ms" if request.flag("stream") else "call_timeout_max_ms"]
+    call = replace(_call_in(start[roots_bytes:], timeout_ms, 0), transfer=relayed)
+
+    async def dial() -> tuple[int, bytes]:
+        try:
+            async with call.limited():
+                return await caller.cluster.dialer.call(caller.name, call, caller.review_address)
+        except TimeoutError:
+            return ABI.errors["K32_ERR_TIMEOUT"], b""
+
+    result, response = await relayed.begin(dial())
+    if isinstance(response, bytes):
+        return _whole_response(result, response)
+    return Response(200, response, {NAMES.header_egress_result: str(result)}, "message/http")
 
 
 async def _for_socket(cluster: Cluster, request: Request) -> Response:
@@ -139,9 +192,8 @@ def _caller(cluster: Cluster, request: Request, grant: str, refusal: str) -> _Ca
     return _Caller(cluster, request.q("pod"), pod)
 
 
-async def _read_call(request: Request, capacity: int) -> ServiceCall:
-    timeout_ms = _number(request, "timeout", ABI.limits["call_timeout_max_ms"])
-    found = _MESSAGE.fullmatch(await request.body(2 * ABI.limits["request_bytes"]))
+def _call_in(message: bytes, timeout_ms: int, capacity: int) -> ServiceCall:
+    found = _MESSAGE.fullmatch(message)
     if found is None or not 0 < int(found[3] or 80) <= _LAST_PORT:
         raise bad_request(text.egress.malformed())
     lines = (line.decode(errors="replace").partition(":") for line in found[4].splitlines())

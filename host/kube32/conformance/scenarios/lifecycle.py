@@ -84,6 +84,7 @@ async def endings(s: Session) -> None:
             "unsupported import env.k32_argmax",
         ),
         ("budget", [("spin",)], {}, budget, 500, 152, "Error", "ran longer than 50 ms"),
+        ("sleeps", [("esp32_delay_ms", 20)] * 5, {}, budget, 500, 152, "Error", "ran longer than 50 ms"),
         ("units", [("spin",)], {}, {NAMES.ann_execution_budget: "2000000"}, 500, 152, "Error", "than 30 ms"),
         ("exit", [("k32_resp_begin", 201, ""), ("k32_exit", 3)], {}, {}, 201, 3, "Error", "exit code 3"),
         ("words", [*words, ("proc_exit", 0)], fallback, {}, 500, 0, "Completed", "last words"),

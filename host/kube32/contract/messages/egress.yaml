@@ -1,6 +1,6 @@
 # Calls from pods to hosts outside the cluster, and NetworkPolicy.
 not_own_pod:  "the pod is not on this node, or lacks the capability SERVICE_CALL"
-malformed:    "an egress request needs pod=NAMESPACE/NAME, and either a service or address with a port, or timeout, limit and an HTTP request with an absolute URL"
+malformed:    "an egress request needs pod=NAMESPACE/NAME, and either a service, address or callee with a port, or timeout, limit and an HTTP request with an absolute URL"
 denied:       "[NETPOL] {pod} -> {target} denied: {reason}"
 no_rule:      "no egress rule matches"
 guarded:      "the address is loopback, link-local, reserved or a node's; allow it with {setting}"
@@ -13,6 +13,7 @@ no_tls:       "the TLS handshake failed; check that this port uses TLS. A board 
 refused:      "the connection was refused"
 unreachable:  "the host or the control plane is unreachable"
 timeout:      "no response came in time"
+inside:       "another host has redirected the call into the cluster"
 other_cause:  "see the errors of k32_http_call"
 # Ingress rules.
 no_ingress:   "a NetworkPolicy selects pod {pod}, and no ingress rule matches {source}"

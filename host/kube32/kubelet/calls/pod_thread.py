@@ -23,7 +23,8 @@ first and the clock goes on. An entry point is never between two calls, so its p
 **A web server on a socket** answers a request over several ticks. A freeze or a stop therefore refuses new requests
 at once, but lets the calls go on until the accepted ones are answered, or until the freezer stops waiting for them
 (`await_requests`). The fence does not wait. A response that is being streamed keeps its call running, so the freezer
-ends it after the same wait (`close_stream`).
+ends it after the same wait (`close_stream`). A freeze waits in the same way for the pod's open HTTP calls, except for
+streams.
 
 **The last call** of a graceful stop is the stop call, if the module takes it and the pod is not frozen.
 
@@ -116,6 +117,10 @@ class PodThread:
         self._socket_requests: SocketRequests | None = None
         # A freeze or a stop waits for the socket's requests that were accepted since this monotonic time.
         self._awaited_since = -math.inf
+        self._open_calls = instance.services.open_calls
+        self._open_calls.on_news = self._tick_early
+        # A pod that is responding to a request may need a new call for that.
+        self._open_calls.is_freezing = lambda: bool(self._holders) and not self._has_socket_request()
         self._time = ThreadTime()
         self._jobs = {
             "request": self._run_request,
@@ -272,10 +277,11 @@ class PodThread:
             self._socket_requests.end_accepted()
 
     def close_stream(self) -> bool:
-        """Makes further writes of the response that the running call streams fail. Returns whether there is one."""
+        """Ends the pod's HTTP streams, and the response that the running call streams. Returns whether there is any."""
+        has_any = self._open_calls.end_streams()
         call = self._served
         if call is None or not call.is_streaming:
-            return False
+            return has_any
         call.close()
         return True
 
@@ -323,9 +329,13 @@ class PodThread:
             return self._backlog.events.late() if self._frozen is not None or self._ended else []
 
     def _owes_response(self) -> bool:
-        """Whether calls go on despite a freeze or a stop, for a request that the pod's socket has accepted."""
+        """Whether calls go on despite a freeze or a stop: for a request at the pod's socket, or its own HTTP call."""
+        awaits_call = not self._stopping and self._open_calls.delay_freeze(self._awaited_since)
+        return self._may_go_on() and (awaits_call or self._has_socket_request())
+
+    def _has_socket_request(self) -> bool:
         requests = self._socket_requests
-        return self._may_go_on() and requests is not None and requests.has_open_request(self._awaited_since)
+        return requests is not None and requests.has_open_request(self._awaited_since)
 
     def _owes_stop_call(self) -> bool:
         return self._stop_call == "due" and self._may_go_on()

@@ -262,6 +262,7 @@ class Starter:
             lambda: context.tokens.mounted(context.pod),
             labels=lambda: labels_of(context.pod),
             image=context.pod["spec"]["containers"][0].get("image", ""),
+            uid=context.uid,
         )
         return lambda call: asyncio.run_coroutine_threadsafe(answer(caller, call), loop)
 

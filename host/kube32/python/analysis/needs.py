@@ -17,7 +17,7 @@ from kube32.python.analysis import hardware as analysis_hardware
 from kube32.python.analysis import opens as analysis_opens
 from kube32.python.analysis import pwm as analysis_pwm
 from kube32.python.analysis import silence as analysis_silence
-from kube32.python.analysis.flow import RESPONSE, Flow
+from kube32.python.analysis.flow import Flow
 from kube32.python.analysis.socket_use import SocketUse
 from kube32.python.analysis.values import ANYTHING, Call, Handle, Named, Values, one
 from kube32.python.analysis.variables import variables_of
@@ -86,8 +86,6 @@ class Needs:
     sockets: SocketUse = field(default_factory=SocketUse)
     has_default_spi_pins: bool = False
     """Whether it opens an SPI bus without naming the clock's pin."""
-    reads_responses: bool = False
-    """Whether its `requests` goes over a socket, because it needs more of a response than the node passes."""
     routes: int = 0
     """The number of places where live code declares a route."""
     subscriptions: int = 0
@@ -147,10 +145,6 @@ def needs_of(
     needs.sockets = socket_calls.use_of(flow)
     if settings.has_own_broker:
         clients.add_brokers(needs.sockets, flow)
-    if "kube32.driver" not in needs.names and clients.reads_responses(flow):
-        needs.reads_responses = True
-        clients.add_servers(needs.sockets, needs.requests)
-        needs.requests = []
     needs.routes = _count_places(flow, ("kube32.route",))
     needs.subscriptions = _count_places(flow, _SUBSCRIBERS)
     needs.pwm = analysis_pwm.outputs_of(flow.calls)
@@ -177,8 +171,6 @@ def _result_of(name: str, call: Call) -> Values:
         return frozenset(
             Handle(name, each.partition(".")[0] if isinstance(each, str) else None) for each in given
         )
-    if urls.is_request(name):
-        return ANYTHING | {Handle(RESPONSE)}
     if name == "network.WLAN":
         return ANYTHING | {Handle(name)}
     return one(Handle(_CLIENTS[0])) if name in _CLIENTS else analysis_hardware.result_of(name, call)

@@ -25,6 +25,7 @@ def header() -> str:
     """The text of the file."""
     return (
         f'#define HANDLER_FAILED_PREFIX "{NAMES.handler_failed_prefix}"\n'
+        f'#define VARIABLE_HTTP_OPEN "{NAMES.variable_http_open}"\n'
         f'#define I2C_TOO_LONG MP_ERROR_TEXT("{_I2C_TOO_LONG}")\n'
         "#define HOST_FUNCTIONS(X) \\\n"
         + " \\\n".join(_row(ABI.functions[name]) for name in _FUNCTIONS)

@@ -25,7 +25,7 @@ def _flat_default_of(form: Program, *, is_device: bool) -> int:
         form.other_heap_bytes + _EDGES_BYTES * ("machine/_edges.py" in form.library),
         is_device=is_device,
         is_compact=form.is_compact,
-        makes_calls="requests.py" in form.library,
+        makes_calls="_http.py" in form.library,
     )
 
 

@@ -15,9 +15,7 @@ _ENABLED = "# deploy may enable: "
 _OS = "os/__init__.py"
 _NET, _NETWORK = "_net.py", "network.py"
 _SELECT, _SELECT_REST = "select.py", "_select.py"
-_REQUESTS = "requests.py"
 _DEVICES, _FADES = "kube32/_devices.py", "kube32/_fades.py"
-_REQUEST_FUNCTIONS = ("request", "get", "post", "put", "patch", "delete")
 _FILE_PARTS = ("_folders.py", "_volume.py", "_files.py")
 
 
@@ -60,21 +58,6 @@ def _names_select(file: References) -> bool:
     names = {name for _, name in file.bindings}
     names |= {f"{name}.select" for variable, name in file.bindings if (variable, "select") in file.attributes}
     return not names.isdisjoint({"select.select", "uselect.select"})
-
-
-def for_streamed_responses(library: Collection[str], trees: Iterable[ast.Module]) -> dict[str, bytes]:
-    """A `requests` with the argument `stream` and with `raw`, for a program that passes that argument."""
-    is_needed = _REQUESTS in library and any(
-        _passes_stream(node) for tree in trees for node in ast.walk(tree)
-    )
-    return variant(_REQUESTS) if is_needed else {}
-
-
-def _passes_stream(node: ast.AST) -> bool:
-    match node:
-        case ast.Call(ast.Name(name) | ast.Attribute(_, name), _, keywords) if name in _REQUEST_FUNCTIONS:
-            return any(each.arg == "stream" for each in keywords)
-    return False
 
 
 def for_fades(library: Collection[str], trees: Iterable[ast.Module]) -> dict[str, bytes]:

@@ -49,7 +49,8 @@ class NodeFunctions:
     @cached_property
     def _env(self) -> dict[bytes, bytes]:
         """Made at the pod's first question: a restored pod's environment comes after its instance."""
-        return {name.encode(): value.encode() for name, value in self._services.env.items()}
+        variables = self._services.env | {NAMES.variable_http_open: "1"}
+        return {name.encode(): value.encode() for name, value in variables.items()}
 
     def functions(self) -> dict[str, Callable[..., int | None]]:
         """By ABI name."""

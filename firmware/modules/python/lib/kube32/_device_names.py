@@ -2,23 +2,20 @@
 
 import json
 
-from micropython import const
+from kube32._devices import fetch
 
-import requests
-
-_DESCRIPTION_BYTES = const(8192)
 _urls = {}
 
 
-def _get(url: str, max_bytes: int = 2048) -> bytes:
+def _get(url: str) -> bytes:
     """Empty if nothing has that address."""
     try:
-        response = requests.get(url, headers={"X-Kube32-Device": 1}, max_bytes=max_bytes)
+        status, data = fetch(url)
     except OSError as error:
         if error.errno not in (2, 22, 40):  # ENOENT, EINVAL, and ELOOP for the program's own Service
             raise
         return b""
-    return b"" if response.status_code == 404 else response.content
+    return b"" if status == 404 else data
 
 
 def send(target: object, action: dict | None) -> dict[str, object]:
@@ -46,7 +43,7 @@ def _output_url(device: str, output: str) -> str:
 
 def _outputs_of(device: str) -> list[str]:
     """The parsed description might not fit the heap."""
-    text = _get(f"http://{device}/describe", _DESCRIPTION_BYTES)
+    text = _get(f"http://{device}/describe")
     names = ["on"] * (b'"action":"toggle"' in text and b'"on":"bool"' in text)
     if (start := text.find(b'"outputs":[')) >= 0:
         names += json.loads(text[text.find(b"[", start) : text.find(b"]", start) + 1])

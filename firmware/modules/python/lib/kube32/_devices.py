@@ -2,12 +2,28 @@
 
 import json
 
+import _http
 import _k32
-
-import requests
 
 if False:  # for editors
     from collections.abc import Callable
+
+
+def fetch(url: str, action: dict | None = None) -> tuple[int, bytes]:
+    """The status and the body of a Device's response."""
+    data = json.dumps(action).encode() if action else b""
+    headers = "X-Kube32-Device: 1\r\n" + ("Content-Type: application/json\r\n" if action else "")
+    call = _http.begin("POST" if action else "GET", url, headers, b"", len(data), 5000, 0)
+    try:
+        call.write(data)
+        data, buffer = b"", bytearray(256)
+        while value := call.read(buffer):
+            data += value
+            if len(data) > 16384:
+                raise OSError(7, "the response is too large")
+    finally:
+        call.close()
+    return int(data[9:12]), data[data.find(b"\r\n\r\n") + 4 :]
 
 
 class Device:
@@ -31,19 +47,17 @@ class Device:
 
     def _call(self, url: str, action: dict | None) -> dict[str, object]:
         # deploy may enable: from kube32._fades import adapted; action = adapted(self.name, url, action)
-        response = requests.request(
-            "POST" if action else "GET", url, json=action, headers={"X-Kube32-Device": 1}
-        )
-        report = response.json()
+        status, report = fetch(url, action)
+        report = json.loads(report)
         # After 202, an "on" waits for the other members of its interlock.
-        while response.status_code == 202 and report.get("reason") == "waiting":
+        while status == 202 and report.get("reason") == "waiting":
             _k32.sleep(100, False)
-            report = requests.get(url, headers={"X-Kube32-Device": 1}).json()
+            report = json.loads(fetch(url)[1])
             if report.get("reason") in ("no_arbiter", "interlock", "blocked", "no_verdict"):
                 raise OSError("its interlock or a block has kept it off")
         if report.get("ok"):
             return report["readings"]
-        if action and "output" in report and response.status_code == 200:  # only its sensors fail
+        if action and "output" in report and status == 200:  # only its sensors fail
             return report["output"]
         raise OSError(str(report.get("error")))
 

@@ -1,6 +1,6 @@
 """Leaves `over_s` out of a command for a driver that does not declare it."""
 
-import requests
+from kube32._devices import fetch
 
 # The URLs of the drivers that can fade, and of those for which the note has been printed.
 _fading = set()
@@ -12,10 +12,10 @@ def adapted(name: str, url: str, action: dict | None) -> dict | None:
     if not action or "over_s" not in action or url in _fading:
         return action
     if url.endswith("/"):  # and not that of a named output
-        response = requests.get(url + "describe", headers={"X-Kube32-Device": 1})
-        if response.status_code != 200:  # the command then reports the failure
+        status, data = fetch(url + "describe")
+        if status != 200:  # the command then reports the failure
             return action
-        if b'"over_s"' in response.content:
+        if b'"over_s"' in data:
             _fading.add(url)
             return action
     if url not in _noted:

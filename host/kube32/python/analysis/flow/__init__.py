@@ -34,7 +34,6 @@ from kube32.python.analysis.values import (
 )
 from kube32.python.source.loader import imports_in, is_main_test
 
-RESPONSE = "requests.Response"
 """The kind of Handle whose attributes `names` also has."""
 _PASSES = 16
 _RECURSION_LIMIT = 10000  # each elif nests
@@ -292,11 +291,6 @@ class Flow(Calls):
                 return self._use(self._variable(name, scope), scope)
             case ast.Attribute(base, name):
                 owners = self._evaluate(base, scope)
-                self.names.update(
-                    f"{each.kind}.{name}"
-                    for each in owners
-                    if isinstance(each, Handle) and each.kind == RESPONSE
-                )
                 if name == "on_reading":
                     self.calls.append(("<on_reading>", Call(node, scope.file, {0: owners}, is_live=True)))
                 if UNKNOWN in owners and scope.is_live and name not in self._loose_attributes:

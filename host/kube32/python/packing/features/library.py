@@ -12,7 +12,6 @@ from kube32.python.source.settings import Settings
 
 _MQTT = {"umqtt/simple.py": "_mqtt_simple.py", "umqtt/robust.py": "_mqtt_robust.py"}
 _THREAD = {"_thread.py": "_second_thread.py", "_lock.py": "_lock.py"}
-_REQUESTS = {"requests.py": "_socket_requests.py"}
 _HASHLIB = {"hashlib.py": "_sha1.py"}
 _PIN = "machine/_pin.py"
 _I2C, _TIME, _SELECT = "machine/_i2c.py", "time.py", "select.py"
@@ -24,7 +23,6 @@ _TLS_OPTIONS = {
     "CALLBACK": {"verify_callback"},
     "SUITES": {"get_ciphers", "set_ciphers"},
 }
-_LARGE_BODY_BYTES = 16 << 10
 
 
 def replacements(program: Mapping[str, References], needs: Needs, settings: Settings) -> dict[str, str]:
@@ -32,8 +30,6 @@ def replacements(program: Mapping[str, References], needs: Needs, settings: Sett
     found: dict[str, str] = {}
     if settings.has_own_broker and "kube32.driver" not in needs.names:
         found |= _MQTT
-    if needs.reads_responses:
-        found |= _REQUESTS
     if found:
         found = {path: found[path] for path in found.keys() & packing_library.reached(program)}
     own = set(map(packing_library.module_name, program))
@@ -54,17 +50,13 @@ def compiled(replaced: Mapping[str, str]) -> dict[str, bytes]:
     }
 
 
-def body_heap_bytes(replaced: Collection[str]) -> int:
-    """What `requests` over a socket needs for a body that the other one holds. Reading copies the body."""
-    return 2 * _LARGE_BODY_BYTES * ("requests.py" in replaced)
-
-
 def variants(
     library: Collection[str],
     enabled: Collection[str],
     trees: Collection[ast.Module],
     needs: Needs,
     settings: Settings,
+    replaced: Collection[str],
 ) -> dict[str, bytes]:
     """The modules with an option set, and those that the options import. `enabled` are the paths from optional.py."""
     options: dict[str, dict[str, object]] = {path: {} for path in library}
@@ -100,8 +92,8 @@ def variants(
         if optional.LOCAL_TIME in library:
             options[optional.LOCAL_TIME]["_TABLE"] = settings.zone_table
         added += ["machine/_rtc.py", "_calendar.py"]
-    if "requests.py" in library:
-        options["requests.py"]["_BODY_BYTES"] = _LARGE_BODY_BYTES
+    if "_thread.py" in replaced:
+        use("THREAD", "_http.py")
     found = {path: packing_library.compiled(path) for path in added}
     for path, values in options.items():
         if values:

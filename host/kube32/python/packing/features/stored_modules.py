@@ -1,10 +1,11 @@
-"""`import` never runs a file of a volume. This lets the pod's log, and `deploy`, name the files that it ignores."""
+"""`import` never runs a file of a volume. So a program cannot rewrite its code, and the log names older copies."""
 
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterable, Iterator
 
 from kube32.console.findings import Finding
 from kube32.python.analysis.needs import Needs
 from kube32.python.packing import optional, private_modules
+from kube32.python.source.references import References
 from kube32.python.source.settings import Settings
 
 CHECK = f"\n__import__({private_modules.packed_name('_stored_modules')!r})\n"
@@ -22,6 +23,17 @@ def module(paths: Collection[str], settings: Settings) -> dict[str, bytes]:
     return optional.variant(
         "_stored_modules.py", _PATHS="\n".join(sorted(set(paths) - settings.files.keys()))
     )
+
+
+def may_rewrite_code(needs: Needs, settings: Settings, files: Iterable[References]) -> bool:
+    """Whether it writes files, and names a Python file. It then needs the `open` that refuses such a write."""
+    names_code = any(text.endswith(".py") for file in files for text in file.strings)
+    return names_code and is_checked(needs, settings) and not all(call.only_reads for call in needs.opens)
+
+
+def write_guard(paths: Collection[str]) -> dict[str, bytes]:
+    """For a program whose PVC is its root folder. `paths` are as for `module`."""
+    return optional.variant("_deployed.py", _PATHS="\n".join(sorted(paths)))
 
 
 def notes(needs: Needs) -> Iterator[Finding]:

@@ -1,0 +1,205 @@
+"""k32_http_open: calls that do not block, whose response has its head, and whose bodies are streamed."""
+
+import asyncio
+from collections.abc import Sequence
+from typing import NamedTuple
+
+from kube32.conformance import agent, outside
+from kube32.conformance.agent import MEMORY, Agent, Call, Errors, Out, Script
+from kube32.conformance.broker import self_signed
+from kube32.conformance.helpers import migrate
+from kube32.conformance.scenario import scenario
+from kube32.conformance.scenarios.calls import _callee, _knows
+from kube32.conformance.scenarios.egress import _needs_this_computer, _node_that_may_reach
+from kube32.conformance.session import Session
+from kube32.model.objects import name_of
+
+_STREAM, _MAY_WAIT, _UNVERIFIED, _OUTSIDE = 1, 2, 4, 8
+_WAIT_MS = 5000
+
+
+class _Response(NamedTuple):
+    """`result` is 0 after a whole body, or the error."""
+
+    result: int
+    status_line: str
+    headers: dict[str, str]
+    body: bytes
+
+
+def _open(
+    url: str,
+    method: str = "GET",
+    headers: str = "",
+    *,
+    roots: str = "",
+    body_bytes: int = 0,
+    timeout_ms: int = 0,
+    flags: int = 0,
+    id_: int = 1,
+) -> Call:
+    return "k32_http_open", id_, method, url, headers, roots, body_bytes, timeout_ms, flags
+
+
+async def _send(pod: Agent, data: bytes) -> None:
+    """It stops at an error, which the response then has."""
+    while True:
+        _, sent = await pod.run(("k32_http_wait", 1, _WAIT_MS), ("k32_http_send", 1, data))
+        data = data[max(sent.result, 0) :]
+        if sent.result != Errors.AGAIN and (sent.result < 0 or not data):
+            return
+
+
+async def _receive(pod: Agent) -> _Response:
+    data = b""
+    while True:
+        _, (count, (part,)) = await pod.run(
+            ("k32_http_wait", 1, _WAIT_MS), ("k32_http_recv", 1, Out(4096), 0)
+        )
+        if count <= 0 and count != Errors.AGAIN:
+            break
+        data += part
+    await pod.run(("k32_http_close", 1))
+    head, _, body = data.partition(b"\r\n\r\n")
+    first, *lines = head.decode().split("\r\n")
+    rows = (line.partition(": ") for line in lines)
+    return _Response(count, first, {name.lower(): value for name, _, value in rows}, body)
+
+
+async def _exchange(pod: Agent, start: Call, parts: Sequence[bytes] = ()) -> _Response:
+    pod.s.expect(f"{start!r:.100}", await pod.result(*start), 0)
+    for part in parts:
+        await _send(pod, part)
+    return await _receive(pod)
+
+
+@scenario("Service", on_node=True, pods=2)
+async def arguments(s: Session) -> None:
+    denied = await agent.start(s, "denied")
+    await denied.expect("without the capability", (_open("http://absent/"), Errors.PERM))
+    pod = await agent.start(s, "agent", grants=["SERVICE_CALL"])
+    s.expect("the announcement", await pod.variable("K32_HTTP_OPEN"), "1")
+    url = "http://absent/"
+    await pod.expect(
+        "arguments",
+        (_open("ftp://web/"), Errors.INVAL),
+        (_open(url, ""), Errors.INVAL),
+        (_open(url, "G" * 17), Errors.NAMETOOLONG),
+        (("k32_http_open", 1, "GET", url, 0, MEMORY, "", 0, 0, 0), Errors.NAMETOOLONG),
+        (("k32_http_open", 1, "GET", url, "", 0, 4097, 0, 0, 0), Errors.NAMETOOLONG),
+        (("k32_http_open", 1, "GET", url, MEMORY, 1, "", 0, 0, 0), Errors.FAULT),
+        (_open(url, body_bytes=-2), Errors.INVAL),
+        (_open(url, flags=16), Errors.INVAL),
+        (("k32_http_send", 1, "a"), Errors.CONNRESET),
+        (("k32_http_recv", 1, Out(4), 0), Errors.CONNRESET),
+        (("k32_http_wait", 1, 60_000), 0),
+        *((_open("http://kubernetes.default/", "POST", body_bytes=2, id_=n), 0) for n in range(1, 7)),
+        (_open(url), Errors.EXIST),
+        (_open(url, id_=7), Errors.MFILE),
+        (("k32_http_send", 1, "abc"), Errors.INVAL),
+        (("k32_http_recv", 1, Out(4), 0), Errors.INVAL),
+        (("k32_http_recv", 1, Out(4), 2), Errors.INVAL),
+        (("k32_http_recv", 1, MEMORY, 1, 0), Errors.FAULT),
+        *((("k32_http_close", n), 0) for n in range(1, 8)),
+    )
+    s.expect("an unknown Service", await _exchange(pod, _open(url)), (Errors.NOENT, "", {}, b""))
+
+
+@scenario("Service", on_node=True, nodes=2, pods=3)
+async def services(s: Session) -> None:
+    """The response is the same from the caller's node and from another."""
+    pod = await agent.start(s, "caller", grants=["SERVICE_CALL"])
+    script = bytes(
+        Script(
+            ("k32_resp_header", "X-Room", "hall"),
+            ("k32_resp_begin", 404, "text/plain"),
+            ("k32_resp_write", "abc"),
+        )
+    )
+    for name, node in (("near", s.nodes[0]), ("far", s.nodes[1])):
+        await _callee(s, name, node)
+        url = f"http://{name}/"
+        await _knows(s, pod, url)
+        found = await _exchange(pod, _open(url, "POST", body_bytes=-1), [script[:9], script[9:], b""])
+        s.expect(
+            f"response of {name}",
+            (
+                found.result,
+                found.status_line,
+                found.headers["x-room"],
+                found.headers["content-type"],
+                found.body,
+            ),
+            (0, "HTTP/1.1 404 Not Found", "hall", "text/plain", b"abc"),
+        )
+        s.expect(f"marks of nodes from {name}", [each for each in found.headers if "kube32" in each], [])
+        target = "/?" + "k" * 800
+        found = await _exchange(pod, _open(f"http://{name}{target}"))
+        s.expect(f"long URL at {name}", found.body.split()[1].decode(), target)
+        slow = bytes(Script(("esp32_delay_ms", 1500)))
+        found = await _exchange(pod, _open(url, "POST", body_bytes=len(slow), timeout_ms=100), [slow])
+        s.expect(f"timeout of {name}", found.result, Errors.TIMEOUT)
+    found = await _exchange(pod, _open("http://near/", "POST", body_bytes=16385), [b"x"])
+    s.expect("too large a request", found.result, Errors.TOOBIG)
+    found = await _exchange(pod, _open("http://kubernetes.default/version"))
+    s.expect("the API server", (found.status_line, b"gitVersion" in found.body), ("HTTP/1.1 200 OK", True))
+    for host in ("near", f"near.{s.namespace}", "kubernetes.default"):
+        found = await _exchange(pod, _open(f"http://{host}/", flags=_OUTSIDE))
+        s.expect(f"a redirect to {host.replace(s.namespace, 'NAMESPACE')}", found.result, Errors.PERM)
+
+
+@scenario("Service", "Checkpoint", on_node=True, nodes=2, pods=3)
+async def migration(s: Session) -> None:
+    """A migration waits for an open call, but not for a stream, whose id is unknown afterwards."""
+    pod = await agent.start(s, "caller", grants=["SERVICE_CALL"])
+    start = _open("http://kubernetes.default/version", flags=_MAY_WAIT)
+    await pod.expect("an open call", (start, 0))
+    await asyncio.sleep(1)
+    began_s = asyncio.get_running_loop().time()
+    pod = Agent(s, name_of(await migrate(s, pod.name, s.nodes[1])))
+    s.expect("it waits for the call", asyncio.get_running_loop().time() - began_s > 9)
+    read = "k32_http_recv", 1, Out(4), 0
+    await pod.expect("a stream", (read, Errors.CONNRESET), (start, 0), (("k32_http_recv", 1, "", _STREAM), 0))
+    pod = Agent(s, name_of(await migrate(s, pod.name, s.nodes[0])))
+    await pod.expect("after its migration", (read, Errors.CONNRESET), (start, 0))
+
+
+@scenario(on_node=True, pods=1, disruptive=True, may_skip=True)
+async def outside_hosts(s: Session) -> None:
+    _needs_this_computer(s)
+    pairs = [self_signed(outside.own_address(s)) for _ in range(2)]
+    plain = await outside.serve(s)
+    secure, private = [await outside.serve(s, pair) for pair in pairs]
+    node = await _node_that_may_reach(s, pairs[0][0])
+    pod = await agent.start(s, "caller", grants=["SERVICE_CALL"], nodeName=node)
+    headers = {"x-room": "hall", "etag": "1", "content-length": "5", "x-kube32-omitted-headers": "1"}
+    for server in (plain, secure):
+        found = await _exchange(pod, _open(f"{server.url}/headers", flags=_OUTSIDE))
+        s.expect("response", found, (0, "HTTP/1.1 201 So Fine", headers, b"hello"))
+        found = await _exchange(pod, _open(f"{server.url}/huge"))
+        s.expect("large response", (found.result, found.body.decode() == outside.HUGE), (0, True))
+        target, parts = "/?" + "k" * 4000, [bytes([letter]) * 4000 for letter in b"abcde"]
+        for length, framing in ((20000, "Content-Length: 20000"), (-1, "Transfer-Encoding: chunked")):
+            start = _open(server.url + target, "PUT", "Host: other", body_bytes=length)
+            found = await _exchange(pod, start, [*parts, b""])
+            head, _, sent = server.requests.pop().partition(b"\r\n\r\n")
+            first, *lines = head.decode().split("\r\n")
+            s.expect(
+                f"request with {framing}",
+                (found.body, first == f"PUT {target} HTTP/1.1", set(lines), sent == b"".join(parts)),
+                (b"hello", True, {"Host: other", framing}, True),
+            )
+    for path, (_, status) in outside.FORMS.items():
+        found = await _exchange(pod, _open(plain.url + path))
+        is_whole = found.result == 0 and found.body == b"hello"
+        s.expect(f"response {path}", 200 if is_whole else found.result, status)
+    found = await _exchange(pod, _open(f"{plain.url}/stalled", timeout_ms=1500))
+    s.expect("stalled body", (found.result, found.body), (Errors.TIMEOUT, b"hell"))
+    for step, start, result in (
+        ("an unknown root", _open(private.url), Errors.CERT),
+        ("the pod's root", _open(private.url, roots=pairs[1][0]), 0),
+        ("only the pod's root", _open(secure.url, roots=pairs[1][0]), Errors.CERT),
+        ("no usable root", _open(secure.url, roots="nothing"), Errors.CERT),
+        ("no verification", _open(private.url, flags=_UNVERIFIED), 0),
+    ):
+        s.expect(step, (await _exchange(pod, start)).result, result)
