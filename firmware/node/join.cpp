@@ -161,9 +161,14 @@ Error refusal(const Options &options, const client::Answer &joined) {
     if (joined.cause == ErrorCause::untrusted_certificate) { // the right server may yet return
         return Error(ErrorKind::io, options.server + ": " + std::string(joined.explained()));
     }
-    return is_unavailable(joined)
-               ? Error(ErrorKind::io, options.server + " is unavailable: " + joined.why)
-               : Error(ErrorKind::refused, options.server + " refused to let this node join: " + joined.why);
+    if (is_unavailable(joined)) {
+        return Error(ErrorKind::io, options.server + " is unavailable: " + joined.why);
+    }
+    std::string text = options.server + " refused to let this node join: " + joined.why;
+    if (joined.status == 409) { // a join whose response was lost holds the name until it counts as lost
+        text += ". If this node's last attempt was interrupted, the name is free again within a minute";
+    }
+    return Error(ErrorKind::refused, text);
 }
 
 // The answer tells whether token and versions are right.

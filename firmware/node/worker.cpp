@@ -18,6 +18,7 @@
 #include "kube32/generated/messages_roles.hpp"
 #include "kube32/generated/names.hpp"
 #include "kube32/hardware/board.hpp"
+#include "kube32/net/mdns.hpp"
 #include "kube32/net/serial_link.hpp"
 #include "kube32/platform/system.hpp"
 
@@ -237,7 +238,7 @@ class Agent {
         std::vector<kubelet::EarlyPod> pods = std::move(*options.early_pods);
         if (start_offline(loop, options, Credentials(), machine, commands)) {
             kubelet_->start_early(std::move(pods));
-            machine.report("starting Devices and rules before the network");
+            machine.report("starting Devices and rules without waiting for the network");
         }
     }
 
@@ -298,6 +299,19 @@ async::Task<void> resume_later(async::Loop &loop, const Options &options, Machin
                                Commands &commands, Agent &agent) {
     co_await loop.sleep(uint32_t(limits::node_offline_start_ms));
     agent.resume(loop, options, machine, commands);
+}
+
+// After a power cut, a control plane board takes seconds longer than its workers. The join would spend that
+// time on its name, so the pods start as soon as one round of mDNS queries has no answer.
+async::Task<void> resume_if_unresolved(async::Loop &loop, const Options &options, Machine &machine,
+                                       Commands &commands, Agent &agent) {
+    if (!options.place.host.ends_with(".local") || !offline_credentials(options)) {
+        co_return;
+    }
+    const auto address = co_await net::mdns::look_up(loop, options.place.host);
+    if (!address) {
+        agent.resume(loop, options, machine, commands);
+    }
 }
 
 // The API server's first writes erase many sectors of the journal, and each erase stops both cores.
@@ -361,6 +375,9 @@ async::Task<Error> enter_cluster(async::Loop &loop, Options &options, Machine &m
         }
     } else if (!commands.is_wrong_cluster()) { // programs poll for that reason until a retry has ended
         commands.note_state(words(text::board::joins, options.server));
+    }
+    if (!is_own_node) {
+        co_await resume_if_unresolved(loop, options, machine, commands, agent);
     }
     Credentials credentials;
     error = co_await agent.try_join(loop, options, machine, credentials);

@@ -22,6 +22,29 @@ Content content(size_t size, uint8_t first) {
     return made;
 }
 
+// Counts the erases of a flash, and offers those of blocks.
+struct BlockFlash final : Flash {
+    explicit BlockFlash(MemoryFlash &of) : inner(of) {}
+    const k32l::Geometry &geometry() const override { return inner.geometry(); }
+    Bytes image() const override { return inner.image(); }
+    Error erase(uint32_t slot) override {
+        erased_sectors++;
+        return inner.erase(slot);
+    }
+    bool can_erase_block() const override { return allows_blocks; }
+    Error erase_block(uint32_t first_slot) override {
+        blocks.push_back(first_slot);
+        return inner.erase_block(first_slot);
+    }
+    Error program(uint64_t offset, Bytes data) override { return inner.program(offset, data); }
+    Error sync() override { return inner.sync(); }
+
+    MemoryFlash &inner;
+    bool allows_blocks = false;
+    uint32_t erased_sectors = 0;
+    std::vector<uint32_t> blocks;
+};
+
 // A board with its two partitions. `start` is a boot.
 struct Board {
     explicit Board(uint32_t sectors = 32) : space({sectors}, MemoryFlash::Mode::flash, 2) { start(); }
@@ -33,11 +56,12 @@ struct Board {
         auto opened = FlashLog::open(journal, Journal::options(journal.geometry()));
         REQUIRE(bool(opened));
         log.emplace(std::move(*opened));
-        files.emplace(*log, space);
+        files.emplace(*log, chip);
     }
 
     MemoryFlash journal{{256}, MemoryFlash::Mode::flash, 1};
     MemoryFlash space;
+    BlockFlash chip{space};
     std::optional<FlashLog> log;
     std::optional<FlashFiles> files;
 };
@@ -333,4 +357,50 @@ TEST_CASE("a file that begins during one of known size does not split the free s
     REQUIRE(!board.files->keep(draft, "/code/a"));
     CHECK(board.files->read("/code/a") == code);
     CHECK(board.files->free_bytes() == 27 * 4096);
+}
+
+TEST_CASE("a large file erases whole blocks, but none that holds another file or that it hardly needs") {
+    Board board(80);
+    board.chip.allows_blocks = true;
+    REQUIRE(!board.files->write("/small", content(2 * 4096, 1)));
+    CHECK(board.chip.blocks.empty());
+    REQUIRE(!board.files->write("/large", content(49 * 4096, 2)));
+    CHECK(board.chip.blocks == std::vector<uint32_t>{16, 32});
+    CHECK(board.chip.erased_sectors == 16 + 3);
+    board.start();
+    CHECK(board.files->read("/small") == content(2 * 4096, 1));
+    CHECK(board.files->read("/large") == content(49 * 4096, 2));
+    CHECK(board.space.misuse() == "");
+}
+
+TEST_CASE("a file erases sectors while the flash refuses blocks, and no block beyond the flash's end") {
+    Board board(40);
+    const size_t draft = board.files->begin(40 * 4096);
+    REQUIRE(!board.files->append(draft, content(16 * 4096, 1)));
+    CHECK(board.chip.blocks.empty());
+    board.chip.allows_blocks = true;
+    REQUIRE(!board.files->append(draft, content(24 * 4096, 1)));
+    REQUIRE(!board.files->keep(draft, "/large"));
+    CHECK(board.chip.blocks == std::vector<uint32_t>{16});
+    CHECK(board.space.misuse() == "");
+}
+
+TEST_CASE("a power cut in the erase of a block loses no file, also none that is only held") {
+    for (uint64_t cut = 1; cut <= Flash::block_sectors; cut++) {
+        Board board(64);
+        REQUIRE(!board.files->write("/kept", content(14 * 4096, 1)));
+        REQUIRE(!board.files->write("/held", content(18 * 4096, 2)));
+        const Bytes held = board.files->hold("/held");
+        REQUIRE(!board.files->remove("/held"));
+        board.chip.allows_blocks = true;
+        board.space.cut_after(cut);
+        CHECK(bool(board.files->write("/kept", content(20 * 4096, 3))));
+        CHECK(board.chip.blocks == std::vector<uint32_t>{32});
+        CHECK(Content(held.begin(), held.end()) == content(18 * 4096, 2));
+        board.start();
+        CHECK(board.files->read("/kept") == content(14 * 4096, 1));
+        REQUIRE(!board.files->write("/kept", content(40 * 4096, 4)));
+        CHECK(board.files->read("/kept") == content(40 * 4096, 4));
+        CHECK(board.space.misuse() == "");
+    }
 }

@@ -12,9 +12,9 @@ from kube32_build.image.firmware_signature import SIGNED_UPDATES
 
 # What each setting frees, rounded down: see "Firmware size" in docs/internals/performance.md.
 _LOG_BYTES = 27_000
-_MQTT_BYTES = 35_000
+_MQTT_BYTES = 33_000
 _NATIVE_CODE_BYTES = 38_000
-_CONTROL_PLANE_BYTES = 600_000
+_CONTROL_PLANE_BYTES = 580_000
 _NO_LOG = "CONFIG_LOG_DEFAULT_LEVEL_NONE"
 _ALLOCATED = 0x2
 _NOT_LOADED = ".flash.rodata_noload"

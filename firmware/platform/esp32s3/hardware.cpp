@@ -80,6 +80,7 @@ class SlowTask final : public hardware::SlowCalls {
 };
 
 TaskHandle_t slow_task;
+const hardware::Board *started_hardware;
 
 void serve_slow_calls(void *task) {
     slow_task = xTaskGetCurrentTaskHandle();
@@ -158,10 +159,15 @@ hardware::Board &start_hardware(async::Loop &loop, node::Machine &machine, node:
     auto *made = new hardware::Board(loop, *layout, seam,
                                      [&machine, &commands] { return node::node_status(machine, commands); });
     commands.note_hardware(made);
+    started_hardware = made;
     if constexpr (has_pins) {
         enforce_timeouts(*made);
     }
     return *made;
+}
+
+bool hardware_tolerates_pause(uint32_t ms) {
+    return started_hardware == nullptr || started_hardware->tolerates_pause(ms);
 }
 
 hardware::Card *start_card([[maybe_unused]] async::Loop &loop, [[maybe_unused]] hardware::Board &started) {

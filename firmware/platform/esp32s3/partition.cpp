@@ -1,6 +1,7 @@
 // Partitions, by name.
 #include "partition.hpp"
 
+#include "hardware.hpp"
 #include "storage.hpp"
 
 #include <freertos/FreeRTOS.h>
@@ -11,6 +12,9 @@
 namespace kube32::board {
 
 namespace {
+
+// The longest time in the data sheets of common flash chips. The typical one is 150 ms.
+constexpr uint32_t most_block_erase_ms = 2000;
 
 Error failed(const char *name, const char *what, esp_err_t code) {
     std::string text("partition ");
@@ -46,10 +50,16 @@ Error Partition::open(const char *name) {
     return {};
 }
 
-Error Partition::erase(uint32_t slot) {
+bool Partition::can_erase_block() const {
+    const bool is_aligned = partition_->address % (block_sectors * k32l::sector_bytes) == 0;
+    return is_aligned && hardware_tolerates_pause(most_block_erase_ms);
+}
+
+// ESP-IDF uses the flash's command for a block if the range is one.
+Error Partition::erase_sectors(uint32_t first, uint32_t count) {
     esp_err_t code = ESP_FAIL;
     in_storage([&] {
-        code = esp_partition_erase_range(partition_, size_t(slot) * k32l::sector_bytes, k32l::sector_bytes);
+        code = esp_partition_erase_range(partition_, first * k32l::sector_bytes, count * k32l::sector_bytes);
     });
     vTaskDelay(2); // the timer of the outputs must run between two erases
     return code == ESP_OK ? Error() : failed(partition_->label, "cannot be erased", code);

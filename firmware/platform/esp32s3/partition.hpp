@@ -21,11 +21,15 @@ class Partition final : public Flash {
 
     const k32l::Geometry &geometry() const override { return geometry_; }
     Bytes image() const override { return image_; }
-    Error erase(uint32_t slot) override;
+    Error erase(uint32_t slot) override { return erase_sectors(slot, 1); }
+    bool can_erase_block() const override;
+    Error erase_block(uint32_t first_slot) override { return erase_sectors(first_slot, block_sectors); }
     Error program(uint64_t offset, Bytes data) override;
     Error sync() override { return {}; } // each operation is durable when it returns
 
   private:
+    Error erase_sectors(uint32_t first, uint32_t count);
+
     const esp_partition_t *partition_ = nullptr;
     k32l::Geometry geometry_;
     Bytes image_;

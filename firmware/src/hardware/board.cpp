@@ -118,6 +118,10 @@ void Board::enforce_timeouts() {
     drivers_->gpio.enforce_timeouts();
 }
 
+bool Board::tolerates_pause(uint32_t ms) const {
+    return !drivers_->gpio.has_timeout_within(ms) && !drivers_->has_open_uart();
+}
+
 Error Board::claim(const Request &request, Bits preferred, std::unique_ptr<Claim> &into) {
     drivers_->self_test_task.close();
     return drivers_->claim(request, preferred, into);

@@ -29,6 +29,7 @@ struct Drivers {
     void start();
     bool has(abi::Grant device) const;
     bool is_held(abi::Grant device) const { return contains(held_devices, uint32_t(device)); }
+    bool has_open_uart() const { return open_buses_ >> first_uart != 0; }
     Error claim(const Request &request, Bits preferred, std::unique_ptr<Claim> &into);
     async::Task<void> release(Holding &holding);
     // Reopens a bus, or closes it if `settings` has no pins. Returns the speed, 0 if closed, or an error.

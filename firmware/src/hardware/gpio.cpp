@@ -171,6 +171,10 @@ bool Gpio::take_reconfigured(uint32_t pin) {
     return contains(std::exchange(reconfigured_, reconfigured_ & ~bit(pin)), pin);
 }
 
+bool Gpio::has_timeout_within(uint32_t ms) const {
+    return timeouts_.is_any_due(platform::boot_ms() + ms);
+}
+
 void Gpio::enforce_timeouts() {
     timeouts_.enforce(*pins_, platform::boot_ms());
 }

@@ -51,6 +51,7 @@ class Gpio {
     bool take_timed_out(uint32_t pin);
     // The same for a call of `set_mode`, which takes the pin from any peripheral.
     bool take_reconfigured(uint32_t pin);
+    bool has_timeout_within(uint32_t ms) const;
     // On another task.
     void enforce_timeouts();
     // Gives an input the level that a test has set, or else the resistor of its mode.

@@ -1,6 +1,8 @@
 // A deadline goes from pending over forcing to expired. Only the enforcing task leaves `forcing`.
 #include "timeouts.hpp"
 
+#include <algorithm>
+
 namespace kube32::hardware {
 
 void Timeouts::start(uint32_t pin, bool level, uint64_t deadline_ms) {
@@ -23,12 +25,17 @@ std::optional<bool> Timeouts::take(uint32_t pin, uint32_t wanted) {
     }
 }
 
+bool Timeouts::is_due(uint32_t state, uint64_t at_ms) {
+    return (state & phase) == pending && int32_t(uint32_t(at_ms) - (state & ~low_bits)) >= 0;
+}
+
+bool Timeouts::is_any_due(uint64_t at_ms) const {
+    return std::ranges::any_of(states_, [at_ms](uint32_t state) { return is_due(state, at_ms); });
+}
+
 void Timeouts::enforce(Pins &pins, uint64_t now_ms) {
     for (uint32_t pin = 0; pin < pin_count; pin++) {
-        const uint32_t state = states_[pin];
-        const bool is_due =
-            (state & phase) == pending && int32_t(uint32_t(now_ms) - (state & ~low_bits)) >= 0;
-        if (is_due) {
+        if (const uint32_t state = states_[pin]; is_due(state, now_ms)) {
             force(pins, pin, state);
         }
     }

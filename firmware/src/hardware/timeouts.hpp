@@ -17,6 +17,8 @@ class Timeouts {
     // Both return the level, once, if it was forced on the pin. `cancel` also removes a pending deadline.
     std::optional<bool> take_expired(uint32_t pin) { return take(pin, expired); }
     std::optional<bool> cancel(uint32_t pin) { return take(pin, expired | pending); }
+    // Whether a pending deadline is at or before this time.
+    bool is_any_due(uint64_t at_ms) const;
 
     // --- the other task
 
@@ -33,6 +35,7 @@ class Timeouts {
     // a phase and the level. The other bits are those of the deadline, which wraps around.
     static constexpr uint32_t pending = 1, expired = 2, forcing = 3, phase = 3, high = 4, low_bits = 7;
 
+    static bool is_due(uint32_t state, uint64_t at_ms);
     std::optional<bool> take(uint32_t pin, uint32_t wanted);
     void force(Pins &pins, uint32_t pin, uint32_t state);
 

@@ -15,6 +15,8 @@ namespace {
 
 constexpr std::string_view prefix = file_key_prefix.substr(0, file_key_prefix.size() - 1);
 constexpr size_t sectors_ahead = 16; // erased before they are wanted
+// Erasing this many sectors one by one takes longer than erasing their block.
+constexpr uint32_t least_sectors_of_block = 4;
 
 std::string key_of(std::string_view path) {
     return std::string(prefix) + std::string(path);
@@ -380,6 +382,32 @@ Error FlashFiles::append(size_t number, Bytes piece) {
     return {};
 }
 
+// Whether the block of this sector holds nothing, and the file needs enough of it.
+bool FlashFiles::is_block_worth_erasing(const Draft &draft, uint32_t sector) const {
+    // A file of unknown size is expected to double.
+    const uint32_t end = draft.place.first +
+                         sectors_of(draft.expected_bytes != 0 ? draft.expected_bytes : 2 * draft.place.bytes);
+    const uint32_t first = sector - sector % Flash::block_sectors;
+    uint32_t needed = 0;
+    for (uint32_t at = first; at < first + Flash::block_sectors; at++) {
+        if (at >= sectors_.size() || sectors_[at] >= Use::cached) {
+            return false;
+        }
+        needed += at >= sector && at < end && sectors_[at] == Use::dirty ? 1 : 0;
+    }
+    return needed >= least_sectors_of_block;
+}
+
+Error FlashFiles::erase_for(const Draft &draft, uint32_t sector) {
+    if (!is_block_worth_erasing(draft, sector) || !space_.can_erase_block()) {
+        return space_.erase(sector);
+    }
+    const uint32_t first = sector - sector % Flash::block_sectors;
+    Error error = space_.erase_block(first);
+    std::fill_n(sectors_.begin() + first, Flash::block_sectors, error ? Use::dirty : Use::erased);
+    return error;
+}
+
 // Programs what has gathered, through the flash's own buffer: the rest may lie where the flash cannot read.
 Error FlashFiles::flush(Draft &draft) {
     Place &place = draft.place;
@@ -400,7 +428,7 @@ Error FlashFiles::flush(Draft &draft) {
         if (sector >= sectors_.size() || sectors_[sector] >= Use::cached) {
             return Error(ErrorKind::full, "not enough contiguous free flash for this file");
         }
-        Error error = sectors_[sector] == Use::erased ? Error() : space_.erase(sector);
+        Error error = sectors_[sector] == Use::erased ? Error() : erase_for(draft, sector);
         if (error) {
             return error;
         }

@@ -58,6 +58,18 @@ TEST_CASE("a timeout is never early and at most 7 ms late, also when the clock w
     }
 }
 
+TEST_CASE("only a pending timeout is due, also when the clock wraps around") {
+    const uint64_t deadline_ms = uint64_t(UINT32_MAX) + 1001;
+    ForcedPins pins;
+    hardware::Timeouts timeouts;
+    CHECK(!timeouts.is_any_due(deadline_ms));
+    timeouts.start(1, false, deadline_ms);
+    CHECK(!timeouts.is_any_due(deadline_ms - 2000));
+    CHECK(timeouts.is_any_due(deadline_ms + 7));
+    timeouts.enforce(pins, deadline_ms + 7);
+    CHECK(!timeouts.is_any_due(deadline_ms + 7));
+}
+
 TEST_CASE("a cancelled timeout changes its pin before the cancellation returns, or never") {
     ForcedPins pins;
     hardware::Timeouts timeouts;

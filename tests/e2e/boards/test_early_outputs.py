@@ -11,7 +11,7 @@ from tests.e2e.support.desk import DEVICES as DEVICES_PATH
 from tests.e2e.support.wired_devkit import DEVICES, FAN, HEATER, IDLE, LAMP, RULES, VALVE, Board
 from tests.patience import PATIENCE_S
 
-EARLY = "starting Devices and rules before the network"
+EARLY = "starting Devices and rules without waiting for the network"
 RELAY = """import time
 from kube32 import driver
 

@@ -83,6 +83,8 @@ class Board {
     // Applies the deadlines of k32_gpio_timeout. Call it every `timeout_poll_ms`, on a task other than the
     // node's.
     void enforce_timeouts();
+    // Whether all tasks may stop for so long: no such deadline comes meanwhile, and no pod reads a UART.
+    bool tolerates_pause(uint32_t ms) const;
 
     // Turns off the strips that were in use before the node restarted. `folder` is that of saved outputs.
     void recover_outputs(std::string folder);

@@ -18,6 +18,16 @@ class Flash {
     // Stays valid.
     virtual Bytes image() const = 0;
     virtual Error erase(uint32_t slot) = 0;
+    // A chip erases an aligned block in the time of three or four sectors, but stops the node for that long.
+    static constexpr uint32_t block_sectors = 16;
+    virtual bool can_erase_block() const { return false; }
+    virtual Error erase_block(uint32_t first_slot) {
+        Error error;
+        for (uint32_t slot = first_slot; !error && slot < first_slot + block_sectors; slot++) {
+            error = erase(slot);
+        }
+        return error;
+    }
     // Writes within one sector, where it is erased.
     virtual Error program(uint64_t offset, Bytes data) = 0;
     // Returns when all operations until now are durable; after an Error they may be or not.

@@ -157,6 +157,8 @@ class FlashFiles {
     Bytes content(const Place &place) const;
     void free_sectors(const Place &place);
     bool is_named(const Place &place) const;
+    bool is_block_worth_erasing(const Draft &draft, uint32_t sector) const;
+    Error erase_for(const Draft &draft, uint32_t sector);
     Error flush(Draft &draft);
     Error note(std::string_view path, std::optional<std::string_view> record);
 
