@@ -10,6 +10,8 @@ import tempfile
 from contextlib import suppress
 from pathlib import Path
 
+from kube32_build.compile.build import build
+
 from bench.cluster import BIN
 from bench.harness import Report, sized
 from bench.programs import BenchFailed
@@ -32,13 +34,13 @@ def _write_project(name: str, folder: Path) -> None:
         (folder / file).write_text(text, encoding="utf-8")
 
 
-def _cpu_s(folder: Path, seconds: int, options: tuple[str, ...]) -> float:
+def _cpu_s(folder: Path, seconds: int, options: tuple[str, ...], program: str) -> float:
     """Of a whole test, with its nodes."""
     (folder / "test.yaml").write_text(f"steps:\n- clock: 2027-06-02 05:50\n- advance: {seconds}s\n")
     before = resource.getrusage(resource.RUSAGE_CHILDREN)
-    done = subprocess.run(
-        [BIN / "kube32-cli", "test", folder, *options], capture_output=True, text=True, check=False
-    )
+    environment = os.environ | {"KUBE32_K32NODE": program}
+    command = [BIN / "kube32-cli", "test", folder, *options]
+    done = subprocess.run(command, capture_output=True, text=True, env=environment, check=False)
     if done.returncode:
         raise BenchFailed(done.stdout + done.stderr)
     with suppress(ChildProcessError):
@@ -48,27 +50,31 @@ def _cpu_s(folder: Path, seconds: int, options: tuple[str, ...]) -> float:
     return after.ru_utime + after.ru_stime - before.ru_utime - before.ru_stime
 
 
-def _advance_s(folder: Path, seconds: int, options: tuple[str, ...]) -> float:
-    _cpu_s(folder, 1, options)  # builds and fills caches
-    return _cpu_s(folder, seconds, options) - _cpu_s(folder, 1, options)
+def _advance_s(folder: Path, seconds: int, options: tuple[str, ...] = (), program: str = "") -> float:
+    """Without a `program`, the firmware is the board's 32-bit build, which counts its heap."""
+    _cpu_s(folder, 1, options, program)  # builds and fills caches
+    return _cpu_s(folder, seconds, options, program) - _cpu_s(folder, 1, options, program)
+
+
+def _measure(report: Report, folder: Path, k32node: str) -> None:
+    name = folder.name
+    day_aim_s, hour_aim_s = AIMS[name]
+    report.add(f"{name}, a day on k32node", _advance_s(folder, DAY_S, FIRMWARE, k32node), "s", aim=day_aim_s)
+    report.add(f"{name}, a day with a devkit's heap", _advance_s(folder, DAY_S, FIRMWARE), "s")
+    report.add(f"{name}, an hour on the simulator", _advance_s(folder, HOUR_S), "s", aim=hour_aim_s)
 
 
 def run() -> Path:
     """Measures, prints the table, returns the JSON's path."""
     report = Report("virtual-time", "CPU time of `advance` in all processes of a test, without their start")
+    k32node = str(build("native", target="k32node") / "k32node")
     prctl = ctypes.CDLL(None).prctl
     prctl(_SET_CHILD_SUBREAPER, 1, 0, 0, 0)  # the nodes detach from the test
     try:
         with tempfile.TemporaryDirectory() as parent:
             for name in sized(list(AIMS), ["thermostat"]):
-                folder, (day_aim_s, hour_aim_s) = Path(parent, name), AIMS[name]
-                _write_project(name, folder)
-                report.add(
-                    f"{name}, a day on k32node", _advance_s(folder, DAY_S, FIRMWARE), "s", aim=day_aim_s
-                )
-                report.add(
-                    f"{name}, an hour on the simulator", _advance_s(folder, HOUR_S, ()), "s", aim=hour_aim_s
-                )
+                _write_project(name, Path(parent, name))
+                _measure(report, Path(parent, name), k32node)
     finally:
         prctl(_SET_CHILD_SUBREAPER, 0, 0, 0, 0)
     return report.finish()

@@ -137,6 +137,7 @@ def test_virtual_time():
     figures = outcome("virtual-time").document["results"]  # short runs differ by less than their noise
     assert [figure["what"] for figure in figures] == [
         "thermostat, a day on k32node",
+        "thermostat, a day with a devkit's heap",
         "thermostat, an hour on the simulator",
     ]
 
