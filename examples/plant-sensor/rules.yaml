@@ -5,4 +5,4 @@ rules:
   - when: soil.moisture_pct < threshold
     until: soil.moisture_pct > threshold + 5
     then: thirsty on
-    override: 8h
+    override: 3h

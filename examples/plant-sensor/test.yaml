@@ -20,10 +20,10 @@ steps:
   # The light goes out only 5 points above the threshold.
   - device: threshold 45
   - stays: {pin: 17=high, for: 1m}
-  # Turned off by hand, it returns after eight hours.
+  # Turned off by hand, it returns after three hours.
   - device: threshold 60
   - device: thirsty off
-  - stays: {pin: 17=low, for: 7h59m50s}
+  - stays: {pin: 17=low, for: 2h59m50s}
   - wait: {pin: 17=high}
   # A disconnected probe is not taken for dry soil.
   - set: {adc: {3: 0}}

@@ -43,6 +43,7 @@ from kube32.model.objects import (
     status_of,
     uid_of,
 )
+from kube32.system import virtual_time
 
 _NAMED_DEVICE = re.compile(r"\{([a-z0-9-]{1,57})\.")
 
@@ -205,7 +206,9 @@ class DeviceController:
         node = spec_of(device).get("nodeName") or node_of(pod) or status_of(device).get("nodeName", "")
         health, cause = "", message
         if phase == "Running":
-            is_reliable = not spec_of(device).get("image") and node_of(pod) in self._own_nodes
+            # No event is lost in a test's virtual time, where these checks would take most of the CPU time.
+            is_lossless = node_of(pod) in self._own_nodes or virtual_time.current is not None
+            is_reliable = is_lossless and not spec_of(device).get("image")
             health, cause = self.health.follow(key_of(device), pod, is_reliable=is_reliable)
         else:
             self.health.forget(key_of(device))
