@@ -134,7 +134,10 @@ class Run:
             await nodes.time.run(lambda: self._start(nodes, side))
             if isinstance(nodes, VirtualCluster):
                 history = self._histories[side.name] = nodes.history()
-                waveforms.save(history, waveforms.stem_for(side.name, self.output, self.junit))
+                stem = waveforms.stem_for(side.name, self.output, self.junit)
+                waveforms.save(history, stem)
+                if any(result.problems for result in self.results):
+                    print(f"{side.name:10} The pin history is in {stem}.vcd and {stem.name}.svg", flush=True)
 
     async def _on_physical(self, board: BoardTest) -> None:
         """It follows the simulator's run, which shows the pins that the project needs."""

@@ -49,6 +49,8 @@ def read_stays(node: yaml.Node, _: Path) -> tuple[str, Advance]:
         raise error_at(
             node, "stays needs one condition and a duration, such as {reading: pump.on == false, for: 6h}"
         )
+    if "pin" in given and not isinstance(given["pin"], yaml.ScalarNode):
+        raise error_at(given["pin"], "write the pin's condition as 15=low")
     written = fields.text(given[kinds[0]], kinds[0])
     condition = PinCondition.parse(written) if "pin" in given else device_steps.read_expect(given["reading"])
     summary = f"{'pin ' * ('pin' in given)}{written} for {fields.text(given['for'], 'for')}"

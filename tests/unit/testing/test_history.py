@@ -99,7 +99,7 @@ def test_the_last_changes_have_their_reasons_and_a_fade_is_one_line(tmp_path):
         "03.000 valve (GPIO 15) low: 2 s after cycle: valve on for 2s",
         "04.000 valve (GPIO 15) high: 3 s after cycle: valve on for 2s",
         "04.500 valve (GPIO 15) low: blocked by rain",
-        "05.010 lamp (GPIO 4) fades to 30.37% until 2027-01-01 12:00:06.990: 0.01 s after dawn: lamp 50%",
+        "05.010 lamp (GPIO 4) fades, and has reached 30.37% at 2027-01-01 12:00:06.990: 0.01 s after dawn: lamp 50%",
     ]
 
 
@@ -143,6 +143,10 @@ def test_the_plot_of_a_day_shows_a_pulse_of_a_millisecond(tmp_path):
 )
 def test_a_condition_on_a_pin(written, state, holds):
     assert PinCondition.parse(written).holds_in({"pins": [{"pin": 4, **state}]}) is holds
+
+
+def test_the_least_duty_does_not_look_like_low():
+    assert PinCondition.parse("4=low").found_in({"pins": [{"pin": 4, "mode": "pwm", "duty": 1}]}) == "0.002%"
 
 
 def test_a_pin_that_the_board_lacks_is_named():

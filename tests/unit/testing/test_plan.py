@@ -33,6 +33,7 @@ def read(folder, text):
         ("advance: 1h\nsetup: [{advance: 1s}]", 4, "setup runs before the pod starts"),
         ("stays: {pin: 4=low}", 3, "stays needs one condition and a duration"),
         ("stays: {pin: 4=low, reading: a.on == true, for: 1s}", 3, "stays needs one condition"),
+        ("stays: {pin: {15: low}, for: 1s}", 3, "write the pin's condition as 15=low"),
         ("stays: {text: hi, for: 1s}", 3, "unknown field 'text' in stays"),
         ("stays: {pin: 4=101%, for: 1s}", 3, "or a duty such as PIN=27%"),
         ("stays: {reading: pump, for: 1s}", 3, "reading must be a comparison"),

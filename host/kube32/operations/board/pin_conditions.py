@@ -16,7 +16,10 @@ def duty_text(duty: int | None) -> str:
     """`duty` is None for a pin that is not driven."""
     if duty is None:
         return "open"
-    return {0: "low", FULL_DUTY: "high"}.get(duty, f"{100 * duty / FULL_DUTY:.2f}%")
+    percent = f"{100 * duty / FULL_DUTY:.2f}"
+    if percent in ("0.00", "100.00"):
+        percent = f"{100 * duty / FULL_DUTY:.3f}"
+    return {0: "low", FULL_DUTY: "high"}.get(duty, f"{percent}%")
 
 
 @dataclass(frozen=True, slots=True)
@@ -31,7 +34,8 @@ class PinCondition:
         """Raises UserError."""
         if not (found := _CONDITION.fullmatch(written)):
             raise UserError(
-                f"{written!r} is not PIN=0 or PIN=1, where PIN is a GPIO number, or a duty such as PIN=27%"
+                f"{written!r} is not PIN=0 or PIN=1, where PIN is a GPIO number; "
+                "you can also write low, high, open, or a duty such as PIN=27%"
             )
         return cls(int(found[1]), found[2])
 
@@ -53,6 +57,13 @@ class PinCondition:
             )
         found: Obj = pins[self.pin]
         return found
+
+    def found_in(self, board: Obj) -> str:
+        """The pin's present level or duty. Raises UserError."""
+        state = self.state_in(board)
+        if "level" in state:
+            return duty_text(state["level"] * FULL_DUTY)
+        return duty_text(driven_duty(state))
 
     def holds_in(self, board: Obj) -> bool:
         """An input has a level too. Raises UserError."""

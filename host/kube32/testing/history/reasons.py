@@ -42,7 +42,7 @@ def last_changes(history: PinHistory, rules_log: Sequence[Logged], reasons: Mapp
         reason = _reason(row.first, device, log, reasons.get(device, "") * is_newest)
         state = duty_text(row.last.duty)
         if row.first is not row.last:
-            state = f"fades to {state} until {label(row.last.at_ms)}"
+            state = f"fades, and has reached {state} at {label(row.last.at_ms)}"
         lines.append(f"pin: {label(row.first.at_ms)} {history.title(row.pin)} {state}: {reason}")
     return lines
 

@@ -66,7 +66,8 @@ class Devices:
 
     async def expect(self, expect: Expect) -> None:
         if not expect.holds(readings := await self.readings(expect.device)):
-            raise NotYet(f"device {expect.device} has {readings_text(readings)}")
+            lacks = "" if expect.reading in readings else f", and no reading named {expect.reading}"
+            raise NotYet(f"device {expect.device} has {readings_text(readings)}{lacks}")
 
     async def operate(self, step: Operate) -> None:
         device = self._device(step.device.partition(".")[0])

@@ -61,8 +61,8 @@ class VirtualSteps:
 
         async def look() -> None:
             has_passed = any(condition.holds_for(change.duty) for change in new_changes())
-            if not (has_passed or condition.holds_in(await self._board.state())):
-                raise NotYet(f"expected pin {written!r}")
+            if not (has_passed or condition.holds_in(board := await self._board.state())):
+                raise NotYet(f"expected pin {written!r}, but it is {condition.found_in(board)}")
 
         await self._test.until(look)
 
