@@ -13,8 +13,8 @@ struct ForcedPins final : hardware::Pins {
     void force(uint32_t pin, bool level) override { levels[pin] = level ? 1 : 0; }
 
     void set_mode(uint32_t /*pin*/, hardware::PinMode /*mode*/) override {}
-    void set_pull(uint32_t, PinMode) override {}
-    void set_grounded(uint32_t, bool) override {}
+    void set_pull(uint32_t /*pin*/, hardware::PinMode /*mode*/) override {}
+    void set_grounded(uint32_t /*pin*/, bool /*is_grounded*/) override {}
     void write(uint32_t /*pin*/, bool /*level*/) override {}
     bool read(uint32_t /*pin*/) override { return false; }
     void delay_us(uint32_t /*us*/) override {}

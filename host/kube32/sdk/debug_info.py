@@ -13,7 +13,7 @@ from functools import cache, lru_cache, partial
 from pathlib import Path
 
 from kube32 import caches
-from kube32.contract import LIMITS, NAMES, paths, text
+from kube32.contract import NAMES, limits_for, paths, text
 from kube32.formats.wasm_module import ModuleInfo, ModuleRefused, digest, parse_module
 from kube32.model.objects import Obj, annotation, status_of
 from kube32.sdk.names import without_lines
@@ -115,4 +115,4 @@ def _line(module: bytes, debug: bytes, offset: int) -> str | None:
 
 def _parse(wasm: bytes) -> ModuleInfo:
     """No node gets the debug information, so no size limit applies to it."""
-    return parse_module(wasm, LIMITS.replace(module_bytes=len(wasm)))
+    return parse_module(wasm, limits_for("laptop").replace(module_bytes=len(wasm)))

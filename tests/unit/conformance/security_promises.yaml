@@ -42,6 +42,9 @@ Threat model:
     scenarios: [socket-trust/dates-and-names, socket-trust/given-roots, socket-trust/public]
     tests:
       - tests/e2e/pods/test_public_roots.py
+  "`requests` follows no redirect to another host of the cluster":
+    tests:
+      - tests/unit/python/test_requests.py::test_a_redirect_to_another_host_loses_the_credentials_and_stays_outside_the_cluster
   Pods reach only those of their own namespace:
     scenarios: [reach/other-namespaces]
   Operating one through the API requires `pods/proxy` or `services/proxy`:

@@ -49,7 +49,7 @@ class Idling:
             self._ticks.begin_call(now_ms())
 
     def end_call(self, *, is_get: bool) -> None:
-        """Takes what the call has told with k32_idle_until."""
+        """Takes the time until which the call has declared the pod idle."""
         until_ms = self._idleness.until_ms
         if until_ms is None or not is_get:
             self._idleness.advance_serial()

@@ -174,7 +174,7 @@ class PodThread:
 
     @property
     def serial(self) -> int:
-        """What k32_pod_serial returns for this pod. Any thread."""
+        """The number that changes whenever this pod may have changed. Any thread."""
         is_serving = self._begun and not (self._ended or self._stopping or self._holders)
         is_ready = is_serving and self._takes_requests and self._running is None and not self._backlog.full
         return self.instance.services.idleness.serial if is_ready else 0

@@ -137,7 +137,7 @@ class Registry:
                     container.thread.wake()
 
     def pod_serial(self, namespace: str, name: str) -> int:
-        """k32_pod_serial. Any thread."""
+        """Returns the serial of a pod by its name. Any thread."""
         worker = self._by_key.get((namespace, name))
         return 0 if worker is None else worker.serial
 

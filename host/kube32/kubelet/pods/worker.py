@@ -430,7 +430,7 @@ class PodWorker:
 
     @property
     def serial(self) -> int:
-        """What k32_pod_serial returns for this pod. Any thread."""
+        """The number that changes whenever this pod may have changed. Any thread."""
         try:
             return self._serving().serial
         except NotDelivered:

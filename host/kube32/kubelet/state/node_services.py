@@ -58,4 +58,4 @@ class NodeServices:
     has_free_slot: Callable[[], bool] = lambda: True
     sockets: SocketPool | None = None
     pod_serial: Callable[[str, str], int] = lambda _namespace, _name: 0
-    """k32_pod_serial, on any thread."""
+    """Returns the serial of a pod by its name. Any thread."""
