@@ -8,6 +8,9 @@ devkit:
   compress: [30428, 61034]
   maze: [35762, 71194]
   keys: [35272, 70629]
+  heating: [38901, 72757]
+  frames: [13263, 24862]
+  summary: [90975, 131950]
 cardputer:
   kalman: [60315, 120021]
   routes: [63962, 127656]
@@ -16,3 +19,6 @@ cardputer:
   compress: [151985, 300034]
   maze: [143656, 275838]
   keys: [122953, 239980]
+  heating: [164688, 295044]
+  frames: [59803, 117677]
+  summary: [202665, 345827]
