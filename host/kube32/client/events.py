@@ -2,6 +2,7 @@
 
 import asyncio
 import logging
+import secrets
 import time
 from collections import OrderedDict
 from dataclasses import dataclass
@@ -54,7 +55,8 @@ class EventRecorder:
         self._similar: OrderedDict[Key, _Similar] = OrderedDict()
         self._tasks = Tasks()
         self._worker: asyncio.Task[None] | None = None
-        self._serial = time.time_ns()
+        # A test's clock counts whole milliseconds, so several recorders may start at the same time.
+        self._serial = time.time_ns() + secrets.randbelow(1_000_000)
 
     def event(self, obj: Obj, happened: EventName, /, **fields: object) -> None:
         """Records an event of the contract about `obj`. Never waits and never raises.

@@ -104,7 +104,8 @@ class Conductor(ClockSelector):
         if self.standstills:
             return self.now_ms
         if self.pace_from_joins is not None:
-            return min(timer_ms, self._paced_until_ms)
+            have_joined = self.joins >= self.pace_from_joins
+            return min(timer_ms, self._paced_until_ms) if have_joined else self.now_ms
         return self.now_ms if timer_ms == NEVER and not self._nodes else timer_ms
 
     def _finish_instant(self) -> None:
