@@ -109,7 +109,8 @@ void check_annotations(const Cursor &annotations) {
 
 // A stored value may be invalid, because it once had no effect.
 void check_event_stream(const Cursor &object, const Value &old) {
-    const Cursor field = object["metadata.annotations"].entry(names::ann_event_stream);
+    const Cursor annotations = object["metadata.annotations"];
+    const Cursor field = annotations.entry(names::ann_event_stream);
     if (*field != annotation(old, names::ann_event_stream) && !event_streams::is_valid(field->str())) {
         field.invalid(say(text::streams::form, uint64_t(limits::event_stream_annotation_bytes),
                           uint64_t(limits::pod_topic_bytes)));
