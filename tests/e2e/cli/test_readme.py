@@ -82,7 +82,7 @@ def test_the_test_of_the_readme(tmp_path):
     (tmp_path / "heating").mkdir()
     for name, text in re.findall(r"```yaml\n# (\S+)\n(.*?)```", (MANUAL / "README.md").read_text(), re.S):
         (tmp_path / name).write_text(text)
-    assert "test.yaml:5 advance 2m" in passes(tmp_path / "heating")
+    assert "test.yaml:4 advance 2m" in passes(tmp_path / "heating")
 
 
 @pytest.mark.parametrize(
