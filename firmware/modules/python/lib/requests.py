@@ -238,7 +238,7 @@ def _read_ahead(response: Response, max_bytes: int | None, stream: bool | None) 
     while raw.call and not stream and max(length, size) <= most:
         size += raw.fetch()
     if raw.call:
-        raw.call.read(b"")
+        raw.call.read(bytearray())  # a constant may lie in memory that the node cannot write to
 
 
 def request(
