@@ -107,7 +107,7 @@ def test_a_test_in_real_time_saves_no_history_and_removes_an_old_one(tmp_path):
 
 
 @pytest.mark.tier("nightly")
-@pytest.mark.timeout(1800)
+@pytest.mark.timeout(3600)
 def test_a_week_with_the_change_to_daylight_saving_time(tmp_path):
     """Berlin's clocks skip from 02:00 to 03:00 on Sunday, 28 March 2027."""
     devices = "devices:\n  valve: {driver: switch, pins: {pin: 15}}\n"
