@@ -70,7 +70,7 @@ limits:
   stream_bytes: 32768      # a call with a longer body counts as a stream
   stream_timeout_ms: 3600000 # the default and the maximum of a stream's timeout
   call_destinations: 16    # approved destinations of calls that a node remembers
-  call_review_ms: 2000     # then a call to such a destination goes on without the control plane
+  call_review_ms: 2000     # then a call to such a destination proceeds without the control plane
   chip_milli_degrees: 40000 # what a node without a thermometer shows
   symbol_characters: 100   # of a function's name in a backtrace
   symbol_depth: 16         # nesting of a Rust symbol that is demangled
