@@ -1,4 +1,4 @@
-# Keeps a room at its setpoint, with the Devices of devices.yaml. See docs/guide/thermostat.md.
+# Keeps a room at its setpoint, with the Devices of devices.yaml. See docs/guide/first-pod.md#a-thermostat.
 apiVersion: v1
 kind: Pod
 metadata:

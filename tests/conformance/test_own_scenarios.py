@@ -11,10 +11,10 @@ from kube32.conformance.errors import CannotRun
 from kube32.python import runtime
 from tests.conftest import ROOT, SimCluster
 from tests.support import frames
-from tests.support.manual import MANUAL
+from tests.support.manual import MANUAL, guide
 
 EXAMPLE = MANUAL / "examples/conformance"
-GUIDE = (MANUAL / "docs/guide/own-scenarios.md").read_text(encoding="utf-8")
+GUIDE = guide("own-scenarios.md", "conformance.md").rpartition("\n## Your own scenarios\n")[2]
 IMPORTS = "from kube32.conformance.helpers import *\n"
 VALID = IMPORTS + "@scenario()\nasync def one(s): pass\n"
 

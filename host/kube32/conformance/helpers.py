@@ -1,6 +1,6 @@
 """The public helpers for your own scenarios, which `kube32-cli conformance --scenarios DIR` runs.
 
-The names in `__all__` stay compatible across releases. docs/guide/own-scenarios.md describes them.
+The names in `__all__` stay compatible across releases. docs/guide/conformance.md#your-own-scenarios describes them.
 """
 
 import hashlib

@@ -13,9 +13,9 @@ from kube32.sdk.languages import LANGUAGES
 from tests.conftest import BIN, SimCluster
 from tests.e2e.support.newcomer import Newcomer, need
 from tests.e2e.support.transcripts import comparable
-from tests.support.manual import MANUAL
+from tests.support.manual import guide
 
-GUIDE = (MANUAL / "docs" / "guide" / "first-pod.md").read_text(encoding="utf-8")
+GUIDE = guide("first-pod.md").partition("\n## A thermostat\n")[0]  # test_thermostat.py has the rest
 
 
 def sessions() -> list[list[tuple[str, list[str]]]]:

@@ -29,7 +29,7 @@ def test_the_released_program_needs_only_the_documented_libraries(released):
         versions = " ".join(version.name for _, versions in needs for version in versions)
     names = {name.partition(".")[0] for name in libraries if not name.startswith("ld-linux")}
     assert names <= {"libc", "libm", "libgcc_s", "libstdc++"}
-    documented = re.search(r"glibc 2\.(\d+)", (ROOT / "docs/guide/firmware-on-linux.md").read_text())[1]
+    documented = re.search(r"glibc 2\.(\d+)", (ROOT / "docs/guide/without-a-board.md").read_text())[1]
     if platform.libc_ver()[1] == "2.36":  # releases are built on Debian 12
         assert max(map(int, re.findall(r"GLIBC_2\.(\d+)", versions))) <= int(documented)
 

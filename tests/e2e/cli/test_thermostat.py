@@ -1,4 +1,4 @@
-"""docs/guide/thermostat.md as a newcomer types it, without hardware."""
+"""docs/guide/first-pod.md#a-thermostat as a newcomer types it, without hardware."""
 
 import re
 from contextlib import closing
@@ -8,9 +8,9 @@ import pytest
 from tests.conftest import own_port
 from tests.e2e.support.shell import Shell
 from tests.e2e.support.transcripts import comparable
-from tests.support.manual import MANUAL
+from tests.support.manual import MANUAL, guide
 
-GUIDE = (MANUAL / "docs/guide/thermostat.md").read_text(encoding="utf-8")
+GUIDE = guide("thermostat.md", "first-pod.md").rpartition("\n## A thermostat\n")[2]
 # A reader repeats these until the cluster has caught up.
 REPEATED = re.compile(r"kube32-cli devices( get|$)|kubectl (get|logs)")
 

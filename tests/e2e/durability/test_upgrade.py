@@ -1,4 +1,4 @@
-"""A cluster of be556544, made by that commit's tools and firmware, is upgraded as docs/guide/updating.md describes.
+"""A cluster of be556544, made by that commit's tools and firmware, is upgraded as docs/guide/flashing.md describes.
 
 It is far outside the version window: joining, Leases, node status and the OTA upload work with every release.
 """
