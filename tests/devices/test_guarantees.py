@@ -255,7 +255,7 @@ def test_an_invalid_setting_stops_the_driver(kind, config):
 
 @pytest.mark.parametrize(("language", "sent"), [("python", b"OFF;ON;OFF;"), ("c", b"010")])
 def test_the_outputs_of_the_manual(language, sent):
-    page = (ROOT / "docs/reference/own-drivers.md").read_text(encoding="utf-8")
+    page = (ROOT / "docs/reference/devices.md").read_text(encoding="utf-8").partition("\n### Outputs\n")[2]
     source = re.search(f"```{language}\n(.*?)```", page, re.DOTALL)[1]
     device = rig.Driver(drivers.compile_c(lambda _: source) if language == "c" else source, max_on_s=0.05)
     assert device.request("GET /describe")["readings"] == {"on": "bool"}

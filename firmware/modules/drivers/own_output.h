@@ -1,5 +1,5 @@
 // Lists the outputs of a user's driver, and writes their levels. The driver defines HAS_OUTPUT, OUTPUT_NAMES
-// or OUTPUT_ENTITIES (docs/reference/own-drivers.md).
+// or OUTPUT_ENTITIES (docs/reference/devices.md).
 #ifndef OWN_OUTPUT_H
 #define OWN_OUTPUT_H
 

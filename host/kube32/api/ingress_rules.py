@@ -1,4 +1,4 @@
-"""Who may reach a pod through a node (docs/internals/data-flow.md)."""
+"""Who may reach a pod through a node (docs/internals/architecture.md)."""
 
 from kube32.api.call import Call
 from kube32.api.http import Request

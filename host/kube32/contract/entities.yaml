@@ -1,4 +1,4 @@
-# The types of entity that a driver can declare in GET /describe (docs/reference/entities.md), and what both MQTT
+# The types of entity that a driver can declare in GET /describe (docs/reference/devices.md), and what both MQTT
 # bridges tell Home Assistant about each. mqtt.yaml has the fields of sensors, which depend on the unit.
 #
 #   main: the reading that makes it stand for the whole Device

@@ -1,6 +1,6 @@
 """What a project's folder holds: the one value from which every command takes its answers.
 
-Nothing here fails on a faulty file. See docs/internals/data-flow.md.
+Nothing here fails on a faulty file. See docs/internals/architecture.md.
 """
 
 import os

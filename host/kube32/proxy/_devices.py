@@ -1,4 +1,4 @@
-"""Which calls of pods are meant for a Device, and the route to it (docs/internals/data-flow.md)."""
+"""Which calls of pods are meant for a Device, and the route to it (docs/internals/architecture.md)."""
 
 from enum import Enum, auto
 

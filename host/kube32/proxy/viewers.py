@@ -1,4 +1,4 @@
-"""Server-Sent Events: the clients of this node's event streams (docs/internals/data-flow.md)."""
+"""Server-Sent Events: the clients of this node's event streams (docs/internals/architecture.md)."""
 
 import asyncio
 import logging

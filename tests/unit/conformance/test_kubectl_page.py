@@ -1,4 +1,4 @@
-"""docs/reference/kubectl.md lists the commands of the kubectl scenarios. KUBE32_WRITE_DOCS=1 regenerates it."""
+"""docs/reference/kubernetes.md lists the commands of the kubectl scenarios. KUBE32_WRITE_DOCS=1 regenerates them."""
 
 import os
 import re
@@ -8,7 +8,8 @@ from tests.conftest import ROOT
 
 from kube32.conformance.scenarios.kubectl import AREAS
 
-PAGE = ROOT / "docs" / "reference" / "kubectl.md"
+PAGE = ROOT / "docs" / "reference" / "kubernetes.md"
+SECTION = re.compile(r"^## kubectl\n.*?(?=\n## )", re.MULTILINE | re.DOTALL)
 SOURCE = "host/kube32/conformance/data/commands.yaml"
 GROUPS = {"auth", "create", "rollout", "set"}
 """Their second word belongs to the subcommand."""
@@ -37,25 +38,24 @@ def area_row(area: dict) -> str:
     return f"| {area['area']} | {listed(map(subcommand, working))} | {listed(flags)} |"
 
 
-def page() -> str:
-    """docs/reference/kubectl.md."""
+def section() -> str:
     commands = [command for area in AREAS for command in area["commands"]]
     refused = [command for command in commands if "refused" in command]
     needs = [part["needs"] for part in (*AREAS, *commands) if "needs" in part]
     lines = [
-        "# kubectl compatibility",
+        "## kubectl",
         "",
         f"`kube32-cli conformance` runs the {len(commands)} commands of [`commands.yaml`](../../{SOURCE}), "
-        "from which this page is generated.",
-        f"Some are skipped if [the cluster](kubernetes.md#board-profiles) lacks one of these: {listed(needs)}.",
+        "from which this section is generated.",
+        f"Some are skipped if [the cluster](#board-profiles) lacks one of these: {listed(needs)}.",
         "",
-        "## Commands that work",
+        "### Commands that work",
         "",
         "| Area | Subcommands | Tested options |",
         "|---|---|---|",
         *map(area_row, AREAS),
         "",
-        "## Commands that fail",
+        "### Commands that fail",
         "",
         "`NAMESPACE` and `MANIFESTS` stand for the test's namespace and its folder of manifests.",
         "",
@@ -68,9 +68,9 @@ def page() -> str:
 
 def test_the_page_lists_what_was_run(request: pytest.FixtureRequest) -> None:
     if os.environ.get("KUBE32_WRITE_DOCS") and not request.session.testsfailed:
-        PAGE.write_text(page(), encoding="utf-8")
-    assert PAGE.read_text(encoding="utf-8") == page(), (
-        "docs/reference/kubectl.md: run with KUBE32_WRITE_DOCS=1"
+        PAGE.write_text(SECTION.sub(lambda _: section(), PAGE.read_text(encoding="utf-8")), encoding="utf-8")
+    assert SECTION.findall(PAGE.read_text(encoding="utf-8")) == [section()], (
+        "docs/reference/kubernetes.md: run with KUBE32_WRITE_DOCS=1"
     )
 
 

@@ -1,4 +1,4 @@
-// What a node tells and asks the clock of `kube32-cli test`: docs/internals/virtual-time.md.
+// What a node tells and asks the clock of `kube32-cli test`: docs/internals/testing.md.
 // A chip has no such clock, so the compiler removes each use.
 #pragma once
 

@@ -1,4 +1,4 @@
-// The clients of this node's event streams (docs/internals/data-flow.md).
+// The clients of this node's event streams (docs/internals/architecture.md).
 #pragma once
 
 #include "kube32/async/signal.hpp"

@@ -1,4 +1,4 @@
-# Everyday kubectl commands, in the order in which they run. Each area is a scenario, and a row of docs/reference/kubectl.md.
+# Everyday kubectl commands, in the order in which they run. Each area is a scenario, and a row of docs/reference/kubernetes.md.
 # Of a command: `says` is a regular expression for the output; `refused` is the same, with a nonzero exit code; `again` repeats
 # the command until it matches; `get` is a path to request through a forwarded port; `edit` is what the editor replaces.
 # Of an area: `pods` is the capacity it needs, and `creates` names cluster-scoped objects. `needs` is a kind, subresource or feature.

@@ -1,4 +1,4 @@
-"""The routes of Devices whose names do not lead to their drivers (docs/internals/data-flow.md). Pure."""
+"""The routes of Devices whose names do not lead to their drivers (docs/internals/architecture.md). Pure."""
 
 from collections.abc import Iterable, Iterator, Mapping
 

@@ -1,4 +1,4 @@
-"""The clock that `kube32-cli test` controls (docs/internals/virtual-time.md), as the code of a simulator node sees it.
+"""The clock that `kube32-cli test` controls (docs/internals/testing.md), as the code of a simulator node sees it.
 
 A thread that runs a pod must come from `start_thread`, and wait only for an event from `new_event`.
 """

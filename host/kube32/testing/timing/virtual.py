@@ -1,4 +1,4 @@
-"""The time of a test with `advance` or `stays`: docs/internals/virtual-time.md."""
+"""The time of a test with `advance` or `stays`: docs/internals/testing.md."""
 
 import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine
