@@ -51,7 +51,7 @@ _RARELY_USED = re.compile(
     r"|str_(uni_istype|replace)|stream_(seek|unbuffered)|mp_obj_slice_indices|int_(to|from)_bytes|instance_count"
     r"|net$|.*_for_call$|close_guarded|mp_builtin___import___default|do_import_name|do_load$|load_obj|load_raw_code"
     r"|mp_raw_code_load_file|mp_vprintf|mp_str_print_quoted|mp_parse_num_float|type_attr|module_attr|gc_info"
-    r"|mp_obj_new_exception|exc_add_strn|mp_obj_exception_|mp_arg_parse_all|mpz_divmod_inpl|mp_obj_int_formatted"
+    r"|mp_obj_new_exception|exc_add_strn|mp_obj_exception_|mp_arg_parse_all|mp_obj_int_formatted"
     r"|framebuf_(poly|ellipse)|mp_print_mp_int|stream_read$|mp_parse_num_integer|bytes_make_new|hashlib_sha256_digest"
     r"|dict_update|mp_obj_int_(to_bytes_impl|make_new)|calc_size_items|deliver|array_construct|re_exec_helper|words_of"
     r"|command_of_entry|mp_obj_new_int_from_float|mp_obj_str_make_new|build_table|bytearray_make_new"
