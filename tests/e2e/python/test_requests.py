@@ -121,12 +121,12 @@ print("done")
 """
 
 
-@pytest.mark.parametrize("node", ["direct", "relayed"])
-async def test_streams_leave_a_board_its_last_slot(cluster, deployed, node):
-    if node == "relayed" and not cluster.is_firmware:
-        pytest.skip("a simulator's control plane has no slots")
-    async with deployed(node, STREAMS) as log_until:
-        assert await log_until("done") == [f"{2 if node == 'direct' else 1} hello"]
+async def test_streams_leave_a_board_its_last_slot(cluster, deployed):
+    # A simulator's control plane has no slots for the calls that it relays.
+    most_streams = {"direct": 2, "relayed": 1} if cluster.is_firmware else {"direct": 2}
+    for node, streams in most_streams.items():
+        async with deployed(node, STREAMS) as log_until:
+            assert await log_until("done") == [f"{streams} hello"]
 
 
 CALLS_IN_A_LOOP = """
