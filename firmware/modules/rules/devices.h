@@ -107,13 +107,14 @@ static void log_outside_change(uint32_t device, int has_restarted, int is_new_co
     put_device("", device);
     put(seen->is_on ? FLASH(" is on") : FLASH(" is off"));
     const int has_lost = has_reason(FLASH("interlock")) || has_reason(FLASH("no_arbiter"));
-    put(is_new_command     ? FLASH(": a manual command")
-        : has_lost         ? FLASH(": an interlock")
-        : has_restarted    ? FLASH(": its driver has restarted")
-        : seen->is_blocked ? FLASH(": it is blocked")
-        : seen->is_on || !seen->has_control || sent[device].is_pending || has_member(FLASH("set_by"))
-            ? ""
-            : FLASH(": its time limit has ended"));
+    // The driver's clock does not show a restart that the rules notice late.
+    const int is_new_driver = has_restarted || has_reason(FLASH("start"));
+    put(is_new_command               ? FLASH(": a manual command")
+        : has_lost                   ? FLASH(": an interlock")
+        : is_new_driver              ? FLASH(": its driver has restarted")
+        : seen->is_blocked           ? FLASH(": it is blocked")
+        : has_reason(FLASH("limit")) ? FLASH(": its time limit has ended")
+                                     : "");
     flush();
 }
 

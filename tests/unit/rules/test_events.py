@@ -79,6 +79,17 @@ def test_the_log_has_the_changes_that_no_rule_has_announced():
     ]
 
 
+def test_the_log_blames_no_time_limit_for_a_restart_that_the_rules_have_missed():
+    site = Site(rules("when: button.pressed, then: relay on"))
+    site.click()
+    site.run(3)
+    site.log.clear()
+    site.start_driver("relay")
+    site.freeze(60)
+    site.run(6)
+    assert site.log == ["relay is off: its driver has restarted"]
+
+
 def test_a_driver_that_restarts_gets_its_state_again_and_no_other_output_does():
     site = Site(rules("when: not door.open, then: [relay on, fan on]"))
     site.command("relay", on=False)
