@@ -4,7 +4,9 @@ from collections.abc import Collection, Iterator
 from urllib.parse import urlsplit
 
 from kube32.console.errors import UserError
+from kube32.formats.spelling import unknown
 from kube32.model.objects import Obj, spec_of
+from kube32.rules.catalog import known
 from kube32.testing.device_steps import Click, Expect, Operate
 from kube32.testing.mock_calls import ExpectedCall
 from kube32.testing.plan import Disruption, Plan, Request, Wait
@@ -13,6 +15,14 @@ from kube32.testing.time_steps import Advance
 from kube32.testing.world import Mock
 
 _MOST_NAMES = 40
+
+
+def _missing_reading(expect: Expect, device: Obj) -> str:
+    """Only a built-in driver's readings are known before it runs."""
+    readings = known(device).readings
+    if readings is None or expect.reading in readings:
+        return ""
+    return str(unknown("reading", expect.reading, readings, expect.device))
 
 
 def problems(
@@ -43,6 +53,8 @@ def problems(
                 spec.get("driver") == "button" and "pin" in (spec.get("pins") or {})
             ):
                 problem = "click needs a GPIO number, or a Device with the driver button"
+            elif isinstance(action, Expect):
+                problem = _missing_reading(action, devices[action.device])
         elif not has_code and (isinstance(action, Request | Send) or action == Disruption("migrate")):
             problem = "this step needs a project with source code"
         elif not has_log and isinstance(action, Wait) and action.kind == "log":

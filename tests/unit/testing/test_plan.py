@@ -154,6 +154,8 @@ def test_the_clock_is_set_in_the_zone_of_the_rules(tmp_path, written, utc):
     [
         ("click: lwan", "unknown Device; the project has lawn, "),
         ("click: lawn", "click needs a GPIO number, or a Device with the driver button"),
+        ("wait: {reading: lawn.onn == true}", "lawn has no reading 'onn'; did you mean 'on'?"),
+        ("stays: {reading: lawn.level < 5, for: 1h}", "lawn has no reading 'level'; choose from on"),
         ("migrate", "this step needs a project with source code"),
     ],
 )
