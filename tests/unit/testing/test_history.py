@@ -128,6 +128,13 @@ def test_the_plot_of_a_day_shows_a_pulse_of_a_millisecond(tmp_path):
     assert plot[-1].get("d").endswith("H720V16.0V44.0V44.0H1220")
 
 
+def test_the_plot_has_a_scale_for_each_pin_with_a_duty(tmp_path):
+    changes = [(0, 4, FULL // 2), (0, 15, FULL)]
+    plot = ElementTree.fromstring(waveforms.svg(recorded(tmp_path / "pins", changes, 1000)))
+    scale = [(each.text, each.get("y")) for each in plot if (each.text or "").endswith("%")]
+    assert scale == [("100%", "20"), ("0%", "48")]
+
+
 @pytest.mark.parametrize(
     ("written", "state", "holds"),
     [

@@ -41,7 +41,7 @@ def vcd(history: PinHistory) -> bytes:
     ]
     values: list[tuple[int, str]] = []
     for index, (pin, changes) in enumerate(sorted(history.changes.items())):
-        is_pwm = any(change.duty not in (None, 0, FULL_DUTY) for change in changes)
+        is_pwm = _has_had_a_duty(changes)
         code, name = f"p{index}", "_".join(re.findall("[A-Za-z0-9]+", history.title(pin)))
         lines.append(f"$var wire {FULL_DUTY.bit_length() if is_pwm else 1} {code} {name} $end")
         values += [(at_ms, _vcd_value(duty, is_pwm) + code) for at_ms, duty, _ in (Change(0, None), *changes)]
@@ -52,6 +52,10 @@ def vcd(history: PinHistory) -> bytes:
     if not values or values[-1][0] < history.end_ms:
         lines.append(f"#{history.end_ms}")
     return "".join(f"{line}\n" for line in lines).encode()
+
+
+def _has_had_a_duty(changes: Sequence[Change]) -> bool:
+    return any(change.duty not in (None, 0, FULL_DUTY) for change in changes)
 
 
 def _vcd_value(duty: int | None, is_pwm: bool) -> str:
@@ -73,9 +77,17 @@ def svg(history: PinHistory) -> bytes:
         label.text = history.timeline.label(end_ms * tick // _TICKS)
     for lane, (pin, changes) in enumerate(sorted(history.changes.items()), 1):
         SubElement(root, "text", x="8", y=str(_LANE * lane - 8)).text = history.title(pin)
+        if _has_had_a_duty(changes):
+            _add_scale(root, _LANE * lane)
         path = "".join(_trace(changes, end_ms, _LANE * lane))
         SubElement(root, "path", {"stroke-width": "1.5"}, d=path, fill="none", stroke="#0b62c4")
     return bytes(tostring(root, encoding="utf-8"))
+
+
+def _add_scale(root: Element, bottom: int) -> None:
+    for label, y in (("100%", bottom - _SWING), ("0%", bottom)):
+        SubElement(root, "path", d=f"M{_LABELS} {y}h{_WIDTH}", stroke="#eee")
+        SubElement(root, "text", x=str(_LABELS + _WIDTH + 8), y=str(y + 4)).text = label
 
 
 def _trace(changes: Sequence[Change], end_ms: int, bottom: int) -> Iterator[str]:
