@@ -32,6 +32,7 @@ from kube32.testing.history.comparison import first_difference
 from kube32.testing.history.pins import PinHistory
 from kube32.testing.plan import FAIL, START, STOP, Disruption, Input, Plan, Step, Wait
 from kube32.testing.steps.runner import Observation, Steps
+from kube32.testing.steps.workload import LOG_PREFIX
 from kube32.testing.subject import Subject, _neighbor_nodes, read, subject_of
 from kube32.testing.timing.meeting import Meeting
 from kube32.testing.virtual_cluster import VirtualCluster
@@ -294,6 +295,8 @@ class Run:
         incidents = steps.monitor.incidents
         for incident in incidents.unexpected():
             message = self.lines.translate(str(incident), incident.pod)
+            repeated = {LOG_PREFIX + line for line in message.splitlines()}
+            result.problems = [problem for problem in result.problems if problem not in repeated]
             if incident.is_within(incidents.without_parts):
                 result.warnings.append(f"before the simulated parts were connected again, {message}")
             elif self.plan.strict or (incident.is_exit and not incident.is_deliberate):

@@ -70,6 +70,12 @@ def test_an_exception_fails_a_test_unless_its_file_allows_it(tmp_path, head, cod
         assert 'File "main.py", line 15' in text and "ValueError: in a timer" in text
 
 
+def test_a_failed_step_shows_a_traceback_once(tmp_path):
+    done, _ = run(tmp_path, [do("raise"), "wait: {log: ding}", "request: {path: /missing}"])
+    assert done.returncode == 1 and "log: ding" in done.stdout
+    assert done.stdout.count('File "main.py", line 15') == 1
+
+
 def test_a_log_line_satisfies_only_one_wait(tmp_path):
     done, _ = run(tmp_path, ["wait: {log: started}", "wait: {log: started}"], "--timeout=5")
     assert done.returncode == 1 and "'started' only in lines that earlier steps have matched" in done.stdout

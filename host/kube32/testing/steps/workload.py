@@ -15,6 +15,7 @@ from kube32.testing.not_yet import NotYet
 from kube32.testing.plan import Request
 from kube32.testing.steps.context import Context
 
+LOG_PREFIX = "log: "
 _LOG_LINES = 20
 _SHOWN_BYTES = 400
 # Responses of the API server and of a node to a request that has not reached the pod.
@@ -84,7 +85,7 @@ class Workload:
         lines = []
         with suppress(NotYet, ApiError, TransportError, TimeoutError):
             lines += [
-                f"log: {self._test.lines.translate(line.text, pod)}"
+                LOG_PREFIX + self._test.lines.translate(line.text, pod)
                 for pod in await self._logging_pods()
                 for line in (await self._log(pod))[-_LOG_LINES:]
             ]
