@@ -1,4 +1,4 @@
-// Switches the Device `heater` so that the Device `air` stays at a setpoint (docs/guide/first-pod.md#a-thermostat).
+// Switches the Device `heater` so that the Device `air` stays at a setpoint (docs/guide/first-pod.md).
 // GET / returns the setpoint, and POST / with a body such as 21.5 changes it. Temperatures are in hundredths
 // of a degree Celsius.
 #define ROOM_BYTES 1024

@@ -104,7 +104,7 @@ def test_every_annotation_that_people_write_is_explained() -> None:
     """A new one belongs into the table, or into NOT_FOR_PEOPLE."""
     annotations = [name for key, name in vars(NAMES).items() if key.startswith("ann_")]
     names = {name for name in annotations if name.startswith("kube32.io/")}
-    section = prose(ROOT / "docs" / "guide" / "pods.md").partition("## Annotations")[2].partition("\n## ")[0]
+    section = prose(ROOT / "docs/reference/pods.md").partition("## Annotations")[2].partition("\n## ")[0]
     assert {name for name in names - NOT_FOR_PEOPLE if f"`{name}" not in section} == set()
 
 

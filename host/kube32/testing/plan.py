@@ -1,4 +1,4 @@
-"""Reads and validates test.yaml (docs/guide/testing-pods.md)."""
+"""Reads and validates test.yaml (docs/reference/testing.md)."""
 
 import re
 import reprlib

@@ -66,23 +66,36 @@ def test_the_session_of_the_readme(home: tuple[Path, dict[str, str]]) -> None:
     assert program in (folder / "hello/main.py").read_text()
 
 
-def test_the_thermostat_of_the_readme(own_cluster, tmp_path):
+@pytest.fixture
+def heating(tmp_path):
+    """The folder of the README's project."""
     (tmp_path / "heating").mkdir()
     for name, text in re.findall(r"```yaml\n# (\S+)\n(.*?)```", (MANUAL / "README.md").read_text(), re.S):
         (tmp_path / name).write_text(text)
-    own_cluster.control_plane("shed", "--hardware", "devkit")
-    own_cluster.cli("deploy", str(tmp_path / "heating"))
+    return tmp_path / "heating"
+
+
+def test_the_thermostat_of_the_readme(own_cluster, heating):
+    board = re.search(r"kube32-sim up shed --hardware (\S+)", (MANUAL / "README.md").read_text())[1]
+    own_cluster.control_plane("shed", "--hardware", board)
+    own_cluster.cli("deploy", str(heating))
     house = House(own_cluster)
     house.turns("shed", 15, True)
     house.act("setpoint", action="set", value=21)
     house.turns("shed", 15, False)
 
 
-def test_the_test_of_the_readme(tmp_path):
-    (tmp_path / "heating").mkdir()
-    for name, text in re.findall(r"```yaml\n# (\S+)\n(.*?)```", (MANUAL / "README.md").read_text(), re.S):
-        (tmp_path / name).write_text(text)
-    assert "test.yaml:4 advance 2m" in passes(tmp_path / "heating")
+@pytest.mark.tier("nightly")
+def test_the_day_of_the_readme_passes_as_typed(heating):
+    options = re.search(r"(?m)^kube32-cli test heating (.*)", (MANUAL / "README.md").read_text())[1]
+    assert "test.yaml:4 advance 24h" in passes(heating, *options.split())
+
+
+def test_the_test_of_the_readme_passes_on_the_simulator(heating):
+    """A day takes minutes there, so the test ends just after the override."""
+    steps = heating / "test.yaml"
+    steps.write_text(steps.read_text().replace("advance: 24h", "advance: 2m"))
+    assert "test.yaml:4 advance 2m" in passes(heating)
 
 
 @pytest.mark.parametrize(

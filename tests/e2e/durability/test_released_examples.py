@@ -33,7 +33,8 @@ LISTINGS = (
     "tests/conformance/test_own_scenarios.py::test_the_example_migrates_its_module_and_leaves_nothing_behind",
     "tests/e2e/cli/test_first_pod.py::test_the_guide_as_it_is",
     "tests/e2e/cli/test_first_project.py",
-    "tests/e2e/cli/test_readme.py",
+    "tests/e2e/cli/test_readme.py::test_the_session_of_the_readme",
+    "tests/e2e/cli/test_readme.py::test_the_thermostat_of_the_readme",
 )
 NIGHTLY_LISTINGS = (
     "tests/e2e/cli/test_thermostat.py",

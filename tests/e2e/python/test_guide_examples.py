@@ -51,6 +51,13 @@ PROJECTS = {
         - wait: {log: "new record: 30"}
         """,
     ),
+    "All is well": (
+        "main.py",
+        ROOM,
+        """
+        - sleep: 6s
+        """,
+    ),
     "mhz19.py": (
         "mhz19.py",
         "devices: {air: {driver: mhz19.py, uart: {tx: 17, rx: 18, baud: 9600}, intervalMs: 2000}}",
@@ -84,8 +91,9 @@ def test_an_example_has_no_warning(tmp_path, mark):
     assert findings(project(tmp_path, mark)) == []
 
 
+# The manual of the latest release, which test_released_examples.py passes in, has fewer examples.
 @pytest.mark.tier("nightly")
-@pytest.mark.parametrize("mark", PROJECTS)
+@pytest.mark.parametrize("mark", [mark for mark in PROJECTS if mark in "".join(BLOCKS)])
 def test_an_example_passes_a_strict_test(tmp_path, mark):
     command = [BIN / "kube32-cli", "test", project(tmp_path, mark), "--timeout", str(PATIENCE_S)]
     done = subprocess.run(command, capture_output=True, text=True, check=False)
@@ -103,6 +111,12 @@ def test_the_fan_follows_a_limit_from_mqtt():
     pod.run(10_000)
     assert [json.loads(body)["on"] for method, _, _, body in calls if method == "POST"] == [True, False]
     assert (pod.log, json.loads(pod.state)) == ([], 27.5)
+
+
+def test_the_live_view_publishes_its_summary():
+    pod = Pod(example("All is well")).run(11_000)
+    sent = [(topic, json.loads(payload)) for topic, payload in pod.published]
+    assert (pod.log, sent) == ([], [("summary", {"type": "summary", "text": "All is well"})] * 2)
 
 
 def test_only_a_higher_temperature_is_a_record():

@@ -103,7 +103,7 @@ def blocks() -> Iterator[str]:
         "The resources that Kube32 and Kairon add to Kubernetes. `kubectl explain` shows the same schemas.\n"
         "Kairon's resources all require `spec`. "
         "Fields that exist only for upstream's manifests are at the end of each table.\n"
-        "See also the [standard resources](kubernetes.md) and [pod annotations](../guide/pods.md#annotations)."
+        "See also the [standard resources](kubernetes.md) and [pod annotations](pods.md#annotations)."
     )
     types = load("schemas/kube32.yaml")["types"]
     for resource in RESOURCES:
