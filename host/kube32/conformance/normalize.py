@@ -77,4 +77,5 @@ def without(value: Any, *keys: str) -> Any:
 
 def without_numbers(text: str) -> str:
     """A message without its durations, sizes and counts."""
+    text = re.sub(r"\b(?:\d+[smhdy])+ old\b", "<n> old", text)  # an age has other units from two minutes on
     return re.sub(r"(?<![\w.-])\d+(?:[.,]\d+)*(?: ?(?:ms|s)\b|(?![\w-]))", "<n>", text)

@@ -73,6 +73,11 @@ def test_numbers_in_names_are_kept():
     )
 
 
+@pytest.mark.parametrize("age", ["3s", "2m39s", "12m", "3h5m"])
+def test_a_checkpoint_of_any_age_gives_the_same_message(age):
+    assert without_numbers(f"from checkpoint copy, {age} old") == "from checkpoint copy, <n> old"
+
+
 def test_an_accepted_difference_covers_only_the_listed_response():
     assert "YAML" in accepted_reason("api/optional-features", Difference("YAML request", "", "415", "201"))
     assert not accepted_reason("api/optional-features", Difference("YAML request", "", "500", "201"))
