@@ -11,7 +11,7 @@ from kube32_build.image import images
 from kube32_build.image.firmware_signature import SIGNED_UPDATES
 
 # What each setting frees, rounded down: see "Firmware size" in docs/internals/performance.md.
-_LOG_BYTES = 27_000
+_LOG_BYTES = 19_000
 _MQTT_BYTES = 33_000
 _NATIVE_CODE_BYTES = 38_000
 _CONTROL_PLANE_BYTES = 580_000

@@ -18,7 +18,6 @@ def context() -> dict[str, Any]:
     """The variables of the templates in HEADERS."""
     return {
         "admission": admission,
-        "deflate": lambda data: delta.encode(b"", data),
         "driver_tree": lambda: delta.encode_as_tree(
             {name: devices.driver_module(name) for name in devices.DRIVERS}
         ),

@@ -31,7 +31,7 @@ from kube32.contract import (
 from kube32.contract.data import load
 from kube32.contract.texts import areas, sections
 from kube32.net import certificates
-from kube32_build.generate import hardware, message_arguments, message_fragments, tcp
+from kube32_build.generate import delta, hardware, message_arguments, message_fragments, tcp
 from kube32_build.generate.templating import environment
 
 TASKS = paths.FIRMWARE / "tasks.yaml"
@@ -158,12 +158,12 @@ def render(facts: catalog.Board) -> dict[str, str]:
     headers |= hardware.render(facts, literal)
     for name in admission_data.HEADERS:
         headers[f"api_{name}"] = jinja.get_template(f"api/{name}.j2").render(
-            literal=literal, **admission_data.context()
+            literal=literal, deflated=_deflated, **admission_data.context()
         )
     tables = api_tables.context(facts)
     for name in api_tables.HEADERS:
         headers[f"api_{name}"] = jinja.get_template(f"api/{name}.j2").render(
-            literal=literal, text_of=_text, names=NAMES, **tables
+            literal=literal, deflated=_deflated, text_of=_text, names=NAMES, **tables
         )
     return headers | {
         f"messages_{area}.hpp": jinja.get_template("messages.hpp.j2").render(sections={area: entries})
@@ -208,6 +208,12 @@ def literal(text: str | bytes) -> str:
     """A C++ string literal. Everything but plain ASCII is written as octal, which ends after three digits."""
     data = text.encode("utf-8") if isinstance(text, str) else text
     return f'"{data.decode("latin-1").translate(_IN_LITERAL)}"'
+
+
+def _deflated(plain: bytes) -> str:
+    """The initializer of a Deflated (base/delta.hpp)."""
+    encoded = delta.encode(b"", plain)
+    return "{{" + f"{literal(encoded)}, {len(encoded)}" + "}, " + f"{len(plain)}" + "}"
 
 
 def _event(name: str, row: dict[str, str]) -> dict[str, Any]:

@@ -112,7 +112,9 @@ def files(board: Board, with_sources: bool = True) -> dict[str, bytes]:
     found["partitions.csv"] = partitions.for_esp_idf(board.partition_table)
     found[f"{COMPONENT}/flags.cmake"] = (SOURCES / "flags.cmake").read_bytes()
     for name, sources in _unity_files(board).items():
-        found[f"{COMPONENT}/{name}"] = "".join(f'#include "../{source}"\n' for source in sources).encode()
+        includes = "".join(f'#include "../{source}"\n' for source in sources)
+        anchor = f'extern "C" const char {link_order.anchor(name)} = 0;\n'
+        found[f"{COMPONENT}/{name}"] = (includes + anchor).encode()
     # PlatformIO runs CMake again when the top file changes, but does not watch a component's files.
     component = _digest(found[f"{COMPONENT}/CMakeLists.txt"] + found[f"{COMPONENT}/flags.cmake"])
     found["CMakeLists.txt"] += f"# Digest of the component's CMake files: {component}\n".encode()
@@ -174,6 +176,7 @@ def _facts(board: Board) -> dict[str, object]:
         "version": __version__,
         "sources": [source for source in _compiled(board) if source.startswith(COMPILED_ALONE)],
         "unity_files": _unity_files(board),
+        "anchors": [link_order.anchor(name) for name in _unity_files(board)],
         "wasm_unity_file": link_order.unity_file("src/wasm/interpreter.cpp"),
         "ordered_objects": link_order.objects([*_unity_files(board), *platform_sources]),
         "components": sorted(components),
@@ -228,6 +231,7 @@ def _wrapped(board: Board) -> list[str]:
         "poll",
         "mbedtls_strerror",
         "esp_err_to_name",
+        "strerror",
         "esp_reset_reason",
         "esp_panic_handler",
         "_printf_float",
@@ -284,7 +288,7 @@ def _unity_files(board: Board) -> dict[str, list[str]]:
     for source in _compiled(board):
         if not source.startswith(COMPILED_ALONE):
             found.setdefault(link_order.unity_file(source), []).append(source)
-    return found
+    return {name: found[name] for name in link_order.middle_first(found)}
 
 
 # --- what is there already ---

@@ -1,8 +1,10 @@
 // Reads, subscriptions and the writes of controllers.
 #include "capacity.hpp"
 #include "cluster_state.hpp"
+#include "rbac/authorizer.hpp"
 
 #include "kube32/api/admission/metadata.hpp"
+#include "kube32/api/formats/devices.hpp"
 #include "kube32/api/schema/bodies.hpp"
 #include "kube32/api/verbs/patch.hpp"
 #include "kube32/api/verbs/writes.hpp"
@@ -111,6 +113,9 @@ Cluster::State::Route Cluster::State::route(Arg name) const {
 Cluster::Cluster(async::Loop &its_loop, Store &its_store, Journal *its_journal, Capacity its_capacity)
     : loop(its_loop), store(its_store), journal(its_journal), capacity(its_capacity), tasks(its_loop),
       state_(std::make_unique<State>(its_loop, its_store)) {
+    // Both inflate their table at the first call, which must not come when the heap is full.
+    devices::built_in_drivers();
+    grants_of(Value());
     store.subscribe("/registry/", *state_);
     if (journal != nullptr) {
         tasks.spawn(flush_delayed_writes(*this, state_->has_changed));

@@ -7,6 +7,7 @@
 #include "kube32/base/memory.hpp"
 #include "kube32/base/pod_pool.hpp"
 #include "kube32/client/managed_fields.hpp"
+#include "kube32/formats/quantity.hpp"
 #include "kube32/formats/strings.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/messages.hpp"
@@ -16,7 +17,6 @@
 #include "kube32/json/packed.hpp"
 
 #include <array>
-#include <cmath>
 #include <utility>
 
 namespace kube32::client {
@@ -297,40 +297,20 @@ async::Task<Answer> Api::answer(std::string_view method, std::string path, std::
 }
 
 std::optional<uint64_t> quantity(std::string_view text) {
-    const auto found = amount(text);
-    constexpr double most = 9e18; // what is more fits nowhere either
-    return found ? std::optional(uint64_t(std::ceil(std::min(*found, most)))) : std::nullopt;
+    const auto found = Quantity::parse(text);
+    constexpr int64_t most = 9'000'000'000'000'000'000; // what is more fits nowhere either
+    if (!found || found->whole < 0) {
+        return std::nullopt;
+    }
+    return uint64_t(std::min(found->to_int(), most));
 }
 
 std::optional<double> amount(std::string_view text) {
-    const std::string whole(text);
-    char *end = nullptr;
-    const double number = std::strtod(whole.c_str(), &end);
-    if (end == whole.c_str() || number < 0 || !std::isfinite(number)) {
+    const auto found = Quantity::parse(text);
+    if (!found || found->whole < 0) {
         return std::nullopt;
     }
-    constexpr std::array<std::pair<std::string_view, double>, 16> units{{{"", 1},
-                                                                         {"n", 1e-9},
-                                                                         {"u", 1e-6},
-                                                                         {"P", 1e15},
-                                                                         {"E", 1e18},
-                                                                         {"Pi", 1125899906842624.0},
-                                                                         {"Ei", 1152921504606846976.0},
-                                                                         {"k", 1e3},
-                                                                         {"M", 1e6},
-                                                                         {"G", 1e9},
-                                                                         {"T", 1e12},
-                                                                         {"m", 1e-3},
-                                                                         {"Ki", 1024.0},
-                                                                         {"Mi", 1048576.0},
-                                                                         {"Gi", 1073741824.0},
-                                                                         {"Ti", 1099511627776.0}}};
-    for (const auto &[unit, factor] : units) {
-        if (unit == end) {
-            return number * factor;
-        }
-    }
-    return std::nullopt;
+    return double(found->whole) + double(found->nanos) / 1e9;
 }
 
 } // namespace kube32::client

@@ -8,7 +8,6 @@
 #include "kube32/wasm/grants.hpp"
 
 #include <algorithm>
-#include <cmath>
 
 namespace kube32::kubelet {
 
@@ -19,16 +18,15 @@ std::optional<uint64_t> duration_ms(std::string_view text) {
     constexpr double longest_ms = 1e15; // longer than any node runs
     uint64_t sum = 0;
     bool any = false;
-    const std::string whole(text);
-    const char *at = whole.c_str();
-    while (*at != '\0') {
-        char *end = nullptr;
-        const double number = std::strtod(at, &end);
-        if (end == at || number < 0 || !std::isfinite(number)) {
+    while (!text.empty()) {
+        constexpr std::string_view digits = "0123456789.";
+        const std::string_view written = text.substr(0, text.find_first_not_of(digits));
+        const auto number = client::amount(written);
+        if (!number) {
             return std::nullopt;
         }
-        std::string_view unit(end);
-        unit = unit.substr(0, std::min(unit.find_first_of("0123456789."), unit.size()));
+        text.remove_prefix(written.size());
+        const std::string_view unit = text.substr(0, text.find_first_of(digits));
         const double ms = unit.empty() && !any ? 1
                           : unit == "ms"       ? 1
                           : unit == "s"        ? 1e3
@@ -38,9 +36,9 @@ std::optional<uint64_t> duration_ms(std::string_view text) {
         if (ms < 0) {
             return std::nullopt;
         }
-        sum += uint64_t(std::min(number * ms, longest_ms));
+        sum += uint64_t(std::min(*number * ms, longest_ms));
         any = true;
-        at = end + unit.size();
+        text.remove_prefix(unit.size());
     }
     return any ? std::optional(sum) : std::nullopt;
 }

@@ -3,6 +3,7 @@
 Machines without ESP-IDF compile it against declarations of just what it uses (platform/esp32s3/idf/idf.h).
 """
 
+import errno
 import re
 import shutil
 import subprocess
@@ -110,6 +111,11 @@ def model(name, tested, folders, tmp_path, libraries=()):
 def test_an_error_of_esp_idf_has_its_name_or_its_code(folders, tmp_path):
     texts = model("error_names", ["error_names.cpp"], folders, tmp_path)("0x107", "0x6002", "-2")
     assert texts == ["ESP_ERR_TIMEOUT", "ESP-IDF error 0x6002", "ESP-IDF error 0xfffffffe"]
+
+
+def test_an_error_of_the_c_library_has_its_text_or_its_number(folders, tmp_path):
+    texts = model("error_texts", ["error_texts.cpp"], folders, tmp_path)(errno.ECONNREFUSED, errno.EDOM)
+    assert texts == ["Connection refused", f"errno {errno.EDOM}"]
 
 
 def test_a_uart_gets_its_format_and_reports_an_overflow_once(folders, tmp_path):

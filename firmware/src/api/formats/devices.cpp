@@ -6,8 +6,13 @@
 
 namespace kube32::api::devices {
 
+Value built_in_drivers() {
+    static const std::string text = inflated(drivers); // the result points into it
+    return Value::wrap(text);
+}
+
 Value built_in_of(const Value &spec) {
-    const Value entry = Value::wrap(drivers)[spec["driver"]];
+    const Value entry = built_in_drivers()[spec["driver"]];
     return entry["yields_to_image"] && spec["image"] ? Value() : entry;
 }
 
@@ -23,7 +28,7 @@ bool is_own_driver(const Value &pod) {
         name_of(pod) != cat(owner["name"], "-driver") || !driver) {
         return false;
     }
-    return !Value::wrap(drivers).has(driver) ||
+    return !built_in_drivers().has(driver) ||
            !pod.at("spec.containers").item(0).is("image", cat(names::image_driver, driver));
 }
 

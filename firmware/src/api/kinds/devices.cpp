@@ -84,7 +84,7 @@ void check_own_driver(const Cursor &spec) {
         hardware.entry(resource.key()).check(syntax::label, resource.key());
     }
     const Cursor inputs = spec["adc"];
-    const Value usable = Value::wrap(devices::drivers).at("analog.pin_range");
+    const Value usable = devices::built_in_drivers().at("analog.pin_range");
     for (const Member &pin : *inputs) {
         const Cursor entry = inputs.entry(pin.key());
         entry.check(syntax::config_key, pin.key());
@@ -115,7 +115,7 @@ bool check_reading_name(const Cursor &field, std::string_view name) {
 }
 
 void check_points(const Cursor &points) {
-    const auto point = [&](size_t index) { return std::strtod(cat(points->item(index)).c_str(), nullptr); };
+    const auto point = [&](size_t index) { return Quantity::of(cat(points->item(index))); };
     if (points.exists() && (points->size() != 2 || point(0) == point(1))) {
         points.invalid(text::devices::points);
     }
@@ -159,7 +159,7 @@ void check_device_numbers(const Cursor &spec) {
         }
     }
     const Cursor pins = spec["pins"], memory = spec["memory"];
-    const Value usable = Value::wrap(devices::drivers)[spec->at("driver")]["pin_range"];
+    const Value usable = devices::built_in_drivers()[spec->at("driver")]["pin_range"];
     for (const Member &pin : *pins) {
         const Cursor entry = pins.entry(pin.key());
         entry.check(syntax::config_key, pin.key());

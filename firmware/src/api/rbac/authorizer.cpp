@@ -38,7 +38,8 @@ bool allows(const Value &rule, const Call &call) {
 } // namespace
 
 Value grants_of(const Value &group) {
-    return Value::wrap(grants_by_group)[group];
+    static const std::string text = inflated(grants_by_group); // the result points into it
+    return Value::wrap(text)[group];
 }
 
 Decision decide(const Call &call) {

@@ -410,15 +410,26 @@ def test_only_emulated_s3_images_have_the_workarounds_for_qemu(name):
         assert _options(name).get(f"CONFIG_MBEDTLS_HARDWARE_{unit}") == ("n" if is_needed else None)
 
 
-def test_shared_code_is_linked_between_the_control_plane_and_the_node(monkeypatch):
+def test_shared_code_is_linked_in_the_middle(monkeypatch):
     monkeypatch.setattr(project.firmware, "render", lambda board: {})
     files = project.files(catalog.board("devkit"), with_sources=False)
     ordered = re.findall(r"(\S+) \(default\)", files["components/kube32/order.lf"].decode())
     units = {Path(name).stem for name in files if "/unity/" in name}
     assert units <= set(ordered) and ordered == sorted(set(ordered))
     folders = [re.sub(r"^\w-", "", name) for name in ordered]
-    expected = ["src-controllers", "src-api", "src-base", "tasks", "src-net", "src-kubelet", "src-wasm"]
+    expected = ["src-controllers", "src-api", "src-kubelet", "src-base", "tasks", "src-net", "src-wasm"]
     assert [name for name in folders if name in expected] == expected
+
+
+def test_the_linker_reads_the_units_in_the_middle_first(monkeypatch):
+    monkeypatch.setattr(project.firmware, "render", lambda board: {})
+    files = project.files(catalog.board("devkit"), with_sources=False)
+    cmake = files["components/kube32/CMakeLists.txt"].decode()
+    units = re.findall(r"(?m)^  (unity/\S+)$", cmake)
+    places = [Path(unit).name[0] for unit in units]
+    assert places[0] in "Ex" and places[-1] in "Az"
+    for unit, anchor in zip(units, re.findall(r'INTERFACE "-u (\w+)"', cmake), strict=True):
+        assert f'extern "C" const char {anchor} =' in files[f"components/kube32/{unit}"].decode()
 
 
 def test_the_translator_is_compiled_for_the_same_cache_as_the_interpreter(monkeypatch):

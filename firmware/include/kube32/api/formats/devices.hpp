@@ -7,7 +7,9 @@ namespace kube32::api::devices {
 
 inline constexpr char first_mux_address[] = "0x70";
 
-// The driver's entry in the contract's devices.yaml; null for an own driver.
+// The drivers of the contract's devices.yaml, by name.
+Value built_in_drivers();
+// The driver's entry there; null for an own driver.
 Value built_in_of(const Value &spec);
 // The same with the defaults.
 Value driver_of(const Value &device);
