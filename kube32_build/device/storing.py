@@ -31,7 +31,7 @@ def with_checksum(command: str) -> str:
 
 def store(console: Console, command: str, status: Mapping[str, str], timeout_s: float) -> Answer | None:
     """Repeats a setting until the board with this STATUS has stored or refused it. None if it did neither."""
-    if status.get("settings") == "checked":
+    if "settings" in status:  # its value may have arrived damaged
         return _store_checked(console, command, timeout_s)
     if command == f"ROLE:{CONTROL_PLANE}":
         return _store_control_plane_role(console, command, status, timeout_s)

@@ -80,6 +80,14 @@ def test_a_damaged_password_is_never_stored(desk, words):
     assert board.kube32.stored == ["WIFI:Home:password1"]
 
 
+def test_a_damaged_status_does_not_turn_the_checksums_off(desk):
+    board = plug(desk, checks=True)
+    board.cable.to_host = lambda data: data.replace(b"=checked", b"=chked")
+    damage(board, b"password1", b"pasword1")
+    assert desk.types("provision", "--wifi", "Home").code == 0
+    assert board.kube32.stored == ["WIFI:Home:password1"]
+
+
 @either_firmware
 @pytest.mark.parametrize(("role", "cause"), [("", "the role must be"), ("worker", "deletes its cluster")])
 def test_monitor_does_not_delete_a_cluster(desk, checks, role, cause):
