@@ -271,7 +271,7 @@ class Loader:
 
         def reconnect(found: Port) -> Facts:
             try:
-                identity.check_before_reset(meant, found, _CHECK_S / 5)
+                identity.check_before_reset(meant, found, _CHECK_S)
                 self._port = found
                 return self._connect()
             except _LOST as error:

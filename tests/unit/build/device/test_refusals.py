@@ -133,7 +133,8 @@ def test_bridges_with_one_serial_number_are_not_confused(usb):
     assert ports.whereabouts(chosen).path == "first"
 
 
-def test_writing_never_continues_on_another_board(run, usb, firmware):
+def test_writing_never_continues_on_another_board(run, usb, firmware, monkeypatch):
+    monkeypatch.setattr("kube32_build.device.loader._CHECK_S", 1)  # the other chip never responds
     chip, other = new_chip(faults=Faults(vanish_after_blocks=3)), new_chip(mac=bytes.fromhex("f412fa0a0b0c"))
     first, vanish = usb.plug(chip, **CP210X), chip.vanish
     usb.devices[0].serial_number = "0001"
