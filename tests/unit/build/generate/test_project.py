@@ -98,8 +98,8 @@ def test_an_image_has_only_the_listed_components(name, is_listed, monkeypatch) -
     files = project.files(catalog.board(name), with_sources=False)
     compiled = files["components/kube32/CMakeLists.txt"]
     assert b"src/kubelet/pod.cpp" in compiled and (b"src/api/verbs/get.cpp" in compiled) == is_listed
-    assert (b"CONFIG_LWIP_MAX_SOCKETS=72" in files["sdkconfig.defaults"]) == is_listed
-    assert (b"FD_SETSIZE=80" in files["CMakeLists.txt"]) == is_listed
+    assert (b"CONFIG_LWIP_MAX_SOCKETS=80" in files["sdkconfig.defaults"]) == is_listed
+    assert (b"FD_SETSIZE=88" in files["CMakeLists.txt"]) == is_listed
     header = files["components/kube32/generated/kube32/generated/board.hpp"]
     assert f"has_control_plane = {str(is_listed).lower()};".encode() in header
 
