@@ -122,7 +122,7 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
                               std::string_view only) { return deliver_locally(space, topic, payload, only); },
                        [this](std::string_view topic) {
                            return topic.starts_with(mqtt::contract::pod_prefix) &&
-                                  services_.table().lacks_broker();
+                                  (services_.table().lacks_broker() || !lease_is_fresh());
                        }}) {
         node_.hardware = options_.hardware;
         node_.stack = &stack_;

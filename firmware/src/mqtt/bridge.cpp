@@ -112,6 +112,8 @@ class Bridge final : public api::Component, public api::EventTap, Listener {
         link_.settings = std::move(next);
         revision_ = api::version_of(secret);
         is_active_ = fault.empty();
+        // `kube32-cli test` creates an empty Secret, so that programs can publish without a broker.
+        announce(secret && secret["data"].size() == 0);
         if (is_active_) {
             session_.spawn(link_.run(client_id()));
         } else if (secret) {
@@ -134,10 +136,25 @@ class Bridge final : public api::Component, public api::EventTap, Listener {
         link_.subscribe(filters, replay);
     }
 
+    // The route table tells the nodes, which refuse a pod's message rather than lose it.
+    void announce(bool has_broker) {
+        cluster_.has_broker = has_broker;
+        if (cluster_.broker_listener != nullptr) {
+            cluster_.broker_listener->broker_changed();
+        }
+    }
+
+    void disconnected() override {
+        if (cluster_.has_broker) {
+            announce(false);
+        }
+    }
+
     void connected() override {
         is_online_ = false;
         echo_due_ms_ = UINT64_MAX;
         if (is_active_) {
+            announce(true);
             pods_.clear();
             devices_.repeat();
             sync();

@@ -69,6 +69,7 @@ async::Task<void> Link::run(std::string client_id) {
                 counts_.retry_ms = 0;
             }
         }
+        listener_.disconnected();
         counts_.retry_ms = std::clamp(2 * counts_.retry_ms, contract::retry_first_ms, contract::retry_max_ms);
         co_await loop_.sleep(counts_.retry_ms);
     }

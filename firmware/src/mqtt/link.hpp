@@ -15,6 +15,8 @@ namespace kube32::mqtt {
 class Listener {
   public:
     virtual void connected() = 0;
+    // Also after an attempt that has failed.
+    virtual void disconnected() = 0;
     virtual void received(std::string_view topic, std::string_view payload, bool is_retained) = 0;
     // The buffer is empty: publish what is due next.
     virtual void writable() = 0;
@@ -36,6 +38,7 @@ class Link {
     void reset();
 
     bool is_connected() const { return is_connected_; }
+    uint64_t connected_ms() const { return connected_ms_; }
     bool has_unsent() const { return !outbox_.empty(); }
     // Makes it call Listener::writable() soon.
     void wake() { wake_.set(); }

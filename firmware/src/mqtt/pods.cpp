@@ -197,6 +197,10 @@ void Pods::received(std::string_view topic, std::string_view payload, bool is_re
 async::Task<void> Pods::deliver(std::string key, std::string uid, std::string topic, std::string payload) {
     const std::string path =
         cat("/events/", before_first(key, '/'), "/", net::escaped(topic), "?pod=", after_last(key, '/'));
+    if (const uint64_t age_ms = cluster_.loop.now_ms() - link_.connected_ms();
+        age_ms < contract::announce_ms) {
+        co_await cluster_.loop.sleep(uint32_t(contract::announce_ms - age_ms));
+    }
     for (Value pod = cluster_.get(Kind::Pod, key); is_or_was(pod, uid);) {
         if (api::is_true(cluster_.get(Kind::Node, api::node_of(pod)), "Ready")) {
             const Courier::Reply reply = co_await courier_.ask(api::node_of(pod), path, payload);

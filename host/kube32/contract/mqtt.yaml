@@ -26,6 +26,7 @@ limits:
   sync_ms: 1000                 # between two checks for drivers that are due to be read
   poll_ms: 3000                 # a driver that has published nothing for this long is read
   poll_failures: 2              # in a row, after which a Device is offline
+  announce_ms: 250              # pods get no message this soon after a connection, so that their nodes take a reply
   retained_ms: 10000            # a new subscriber gets retained messages for this long
   deliver_ms: 15000             # a command or a message for a pod is dropped after this
   answer_ms: 5000               # for one request to a kubelet

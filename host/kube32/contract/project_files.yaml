@@ -142,7 +142,14 @@ test:
             mock:
               doc: Responds in place of an outside host.
               required: [url]
-              fields: {url: {type: string}, method: *method, status: *whole, body: *text, file: {type: string}}
+              fields:
+                url: {type: string}
+                method: *method
+                status: *whole
+                reason: {<<: *text, doc: "The text after the status, such as Not Found."}
+                headers: {<<: *mapping, doc: The headers of the response.}
+                body: *text
+                file: {type: string}
             peer:
               doc: Scripts the server at the other end of a socket.
               required: [address]

@@ -8,7 +8,6 @@ from kube32.client.events import EventRecorder
 from kube32.client.informer import Informer
 from kube32.client.tasks import Tasks
 from kube32.contract import NAMES, Limits, resource_of
-from kube32.contract.mqtt import WORDS as MQTT
 from kube32.controllers._state_handover import StateHandover
 from kube32.controllers.bookings import Bookings
 from kube32.controllers.checkpoint.controller import CheckpointController
@@ -67,6 +66,12 @@ class Controllers:
         self._recorders: list[EventRecorder] = []
         self._placer: Placer | None = None
         self._devices: DeviceController | None = None
+        self._router: RoutesController | None = None
+
+    def broker_changed(self, has_broker: bool) -> None:
+        """Takes whether pods can publish to MQTT now. The controllers must have started."""
+        assert self._router is not None
+        self._router.broker_changed(has_broker)
 
     def device_event(self, namespace: str, name: str, payload: bytes) -> None:
         """Takes an event on the topic of a Device."""
@@ -257,14 +262,7 @@ class Controllers:
         """Returns what tells the nodes' listeners about Services and Ingresses."""
         for kind in ("Service", "EndpointSlice", "Ingress", "IngressClass", "NetworkPolicy"):
             watches[kind] = Informer(self._client, kind)
-        watches["broker"] = Informer(
-            self._client,
-            "Secret",
-            namespace=MQTT["secret_namespace"],
-            field_selector=f"metadata.name={MQTT['secret_name']}",
-            metadata_only=True,
-        )
-        return RoutesController(
+        self._router = RoutesController(
             self._client,
             services=watches["Service"],
             slices=watches["EndpointSlice"],
@@ -272,12 +270,12 @@ class Controllers:
             classes=watches["IngressClass"],
             policies=watches["NetworkPolicy"],
             devices=watches["Device"],
-            broker=watches["broker"],
             pods=watches["Pod"],
             nodes=watches["Node"],
             limits=self._limits,
             events=self._recorder(NAMES.event_component_routes),
         )
+        return self._router
 
     def _served(self, watches: dict[str, Informer]) -> ServedKinds:
         definitions = resource_of("CustomResourceDefinition")

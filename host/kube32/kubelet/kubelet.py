@@ -275,7 +275,7 @@ class Kubelet:
             is_stopping=lambda: self.keeper.is_saving,
             saved_states=self._states,
             deliver_locally=self._deliver_locally,
-            lacks_broker=lambda: self.lacks_broker(),
+            lacks_broker=lambda: self.lacks_broker() or not self._lease.fresh(),
             has_free_slot=lambda: sum(w.holds_slot for w in self.registry.all()) < self._options.pods,
         )
 

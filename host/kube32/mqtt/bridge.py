@@ -2,7 +2,7 @@
 
 import asyncio
 import math
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Callable
 from contextlib import AsyncExitStack, asynccontextmanager, suppress
 from functools import partial
 
@@ -25,10 +25,15 @@ _SECRET = f"{WORDS['secret_namespace']}/{WORDS['secret_name']}"
 
 
 @asynccontextmanager
-async def bridging(cluster: Cluster, client: ApiClient) -> AsyncIterator[None]:
-    """Runs the cluster's bridge. `client` writes its Events. At the end, the broker publishes the last will."""
+async def bridging(
+    cluster: Cluster, client: ApiClient, announce: Callable[[bool], None]
+) -> AsyncIterator[None]:
+    """Runs the cluster's bridge. `client` writes its Events. At the end, the broker publishes the last will.
+
+    `announce` tells the nodes whether pods can publish, so that they refuse a message rather than lose it.
+    """
     events = EventRecorder(client, WORDS["event_component"])
-    cluster.mqtt = bridge = Bridge(cluster, events)
+    cluster.mqtt = bridge = Bridge(cluster, events, announce)
     tasks = Tasks()
     try:
         tasks.spawn(bridge.run)
@@ -39,7 +44,8 @@ async def bridging(cluster: Cluster, client: ApiClient) -> AsyncIterator[None]:
 
 
 class Bridge:
-    def __init__(self, cluster: Cluster, events: EventRecorder) -> None:
+    def __init__(self, cluster: Cluster, events: EventRecorder, announce: Callable[[bool], None]) -> None:
+        self._announce = announce
         self._store = cluster.store.settled
         self._loop = asyncio.get_running_loop()
         self._link = Link(self, is_board=is_board(cluster.limits))
@@ -104,6 +110,8 @@ class Bridge:
         self._link.reset(new)
         self._revision = metadata_of(secret).get("resourceVersion", "")
         self._is_active = not new.fault
+        # `kube32-cli test` creates an empty Secret, so that programs can publish without a broker.
+        self._announce(bool(secret) and not secret.get("data"))
         if self._is_active:
             self._session.spawn(self._link.run, self._client_id())
         elif secret:
@@ -139,9 +147,13 @@ class Bridge:
     def connected(self) -> None:
         self._is_online, self._echo_due_s = False, math.inf
         if self._is_active:
+            self._announce(True)
             self._pods.clear()
             self._devices.repeat()
             self._sync()
+
+    def disconnected(self) -> None:
+        self._announce(False)
 
     def received(self, topic: str, payload: bytes, is_retained: bool) -> None:
         if self._is_active:

@@ -30,6 +30,9 @@ Packet = Callable[["Session"], Awaitable[object]]
 class Listener(Protocol):
     def connected(self) -> None: ...
 
+    def disconnected(self) -> None:
+        """Also after an attempt that has failed."""
+
     def received(self, topic: str, payload: bytes, is_retained: bool) -> None: ...
 
     def writable(self) -> None:
@@ -41,6 +44,7 @@ class Link:
         self._is_board = is_board
         self.settings = Settings()
         self.is_connected = False
+        self.connected_at = 0.0
         self._listener = listener
         self._wake, self._ended = asyncio.Event(), asyncio.Event()
         self._outbox: deque[tuple[int, Packet]] = deque()
@@ -72,13 +76,14 @@ class Link:
                 self._outbox.clear()
                 self._outbox_bytes, self._wanted, self._subscribed = 0, [], []
                 self._ended.set()
+            self._listener.disconnected()
             is_stable = began and time.monotonic() - began >= BOUNDS["stable_ms"] / 1000
             delay_ms = max(0 if is_stable else 2 * self._counts["retryMs"], BOUNDS["retry_first_ms"])
             self._counts["retryMs"] = min(delay_ms, BOUNDS["retry_max_ms"])
             await asyncio.sleep(self._counts["retryMs"] / 1000)
 
     async def _serve(self, session: "Session") -> None:
-        self.is_connected = True
+        self.is_connected, self.connected_at = True, time.monotonic()
         self._counts["connections"] += 1
         _LOG.info("%s", text.mqtt.connected(url=self.settings.url))
         self._listener.connected()

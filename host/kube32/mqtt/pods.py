@@ -1,5 +1,6 @@
 """Pods' events on topics that start with "mqtt.", and their grants."""
 
+import asyncio
 import re
 import time
 from dataclasses import dataclass, field
@@ -187,6 +188,8 @@ class Pods:
         """
         namespace, name = key.split("/")
         path = f"/events/{namespace}/{quote(topic, safe='')}?pod={name}"
+        if (early_s := self._link.connected_at + BOUNDS["announce_ms"] / 1000 - time.monotonic()) > 0:
+            await asyncio.sleep(early_s)
         pod = self._courier.get("Pod", key)
         while _is_or_was(pod, uid):
             if self._courier.is_ready(node_of(pod)):

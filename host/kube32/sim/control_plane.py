@@ -80,7 +80,7 @@ async def run_control_plane(options: SimOptions, offers: list[Offer]) -> None:
         server.cluster.no_target = controllers.no_restore_target
         server.cluster.device_event = controllers.device_event
         stack.push_async_callback(controllers.stop)
-        await stack.enter_async_context(bridging(server.cluster, client))
+        await stack.enter_async_context(bridging(server.cluster, client, controllers.broker_changed))
         nodes = [_make_node(seat, offer, options, server, credentials, engine) for seat, offer in offers]
         stack.push_async_callback(stop_all, nodes)
         stop = StopSignal()

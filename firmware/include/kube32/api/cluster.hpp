@@ -104,6 +104,15 @@ class EventTap {
     ~EventTap() = default;
 };
 
+// Hears when Cluster::has_broker has changed.
+class BrokerListener {
+  public:
+    virtual void broker_changed() = 0;
+
+  protected:
+    ~BrokerListener() = default;
+};
+
 // Runs after the body has been read and the flash is ready for a write.
 using Handler = Answer (*)(Call &call);
 // Reads the body and awaits Cluster::ready() itself, and may stream its answer through `call.exchange`.
@@ -126,6 +135,8 @@ class Cluster {
     async::Tasks tasks;
 
     // Set by whoever installs the part.
+    bool has_broker = false; // whether pods can publish to MQTT now
+    BrokerListener *broker_listener = nullptr;
     Credentials *credentials = nullptr;
     DeviceListener *device_listener = nullptr;
     EventTap *event_tap = nullptr;

@@ -8,7 +8,6 @@
 #include "kube32/api/nodes/kubelets.hpp"
 #include "kube32/controllers/controller.hpp"
 #include "kube32/controllers/workloads.hpp"
-#include "kube32/generated/api_mqtt.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/messages_workloads.hpp"
@@ -55,7 +54,7 @@ struct RouteSender {
     async::Tasks push;
 };
 
-class RouteController final : public Controller {
+class RouteController final : public Controller, BrokerListener {
   public:
     explicit RouteController(Cluster &in) : Controller(in) {
         for (const Kind kind :
@@ -63,15 +62,15 @@ class RouteController final : public Controller {
             watch(kind);
         }
         cluster.subscribe(Kind::Device, *this);
-        cluster.subscribe(Kind::Secret, *this);
+        cluster.broker_listener = this;
         add("table");
     }
 
+    void broker_changed() override { add_after("table", limits::routes_settle_ms); }
+
     void changed(Kind kind, const Value &old, const Value &now) override {
-        if (kind == Kind::Device || kind == Kind::Secret) {
-            const bool matters =
-                kind == Kind::Device || name_of(now ? now : old) == mqtt::contract::secret_name;
-            if (matters && uid_of(old) != uid_of(now)) {
+        if (kind == Kind::Device) {
+            if (uid_of(old) != uid_of(now)) {
                 add_after("table", limits::routes_settle_ms);
             }
             return;

@@ -6,7 +6,6 @@
 #include "kube32/api/formats/devices.hpp"
 #include "kube32/api/formats/protections.hpp"
 #include "kube32/base/memory.hpp"
-#include "kube32/generated/api_mqtt.hpp"
 #include "kube32/generated/events.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/messages.hpp"
@@ -307,9 +306,7 @@ Failure make_route_table(Cluster &cluster, std::string &into, bool is_closed) {
         writer.write_all(Kind::Ingress);
         into += "],";
     }
-    const Value broker =
-        cluster.get(Kind::Secret, mqtt::contract::secret_namespace, mqtt::contract::secret_name);
-    into += broker ? "\"localEvents\":true," : "\"localEvents\":true,\"noBroker\":true,";
+    into += cluster.has_broker ? "\"localEvents\":true," : "\"localEvents\":true,\"noBroker\":true,";
     if (!is_closed) {
         writer.write_policies("Egress");
     }

@@ -190,6 +190,10 @@ async def publish_without_broker(site: Site) -> None:
     await site.connect()
     await becomes("the node to take the message", 3)
     await site.sees(client, "news", "abc")
+    await site.broker.stop()
+    await becomes("a refusal while the broker is down", agent.Errors.AGAIN)
+    await site.broker.start()
+    await becomes("the node to take the message again", 3)
     await s.call("DELETE", _SECRET)
     await becomes("a refusal after the broker's removal", agent.Errors.AGAIN)
 

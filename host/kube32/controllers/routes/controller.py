@@ -65,9 +65,8 @@ class RoutesController:
         events: EventRecorder,
         policies: Informer | None = None,
         devices: Informer | None = None,
-        broker: Informer | None = None,
     ) -> None:
-        self._broker = broker
+        self._has_broker = False
         self._devices = devices
         self._policies = policies
         self._client = client
@@ -104,8 +103,6 @@ class RoutesController:
         ]
         if self._policies is not None:
             ends.append(self._policies.subscribe(self._on_change))
-        if self._broker is not None:
-            ends.append(self._broker.subscribe(self._on_change))
         if self._devices is not None:
             ends.append(self._devices.subscribe(self._on_device))
         self._changed.set()
@@ -119,6 +116,12 @@ class RoutesController:
             for end in ends:
                 end()
             await self._tasks.close()
+
+    def broker_changed(self, has_broker: bool) -> None:
+        """Takes whether pods can publish to MQTT now."""
+        if has_broker != self._has_broker:
+            self._has_broker = has_broker
+            self._changed.set()
 
     async def _follow(self) -> None:
         while True:
@@ -186,7 +189,7 @@ class RoutesController:
                 self._network_policies(),
                 () if self._devices is None else self._devices.items.values(),
                 self._pods.items,
-                lacks_broker=self._broker is not None and not self._broker.items,
+                lacks_broker=not self._has_broker,
                 policy_bytes=self._policy_bytes,
                 on_reduced=self._report_reduced,
             )

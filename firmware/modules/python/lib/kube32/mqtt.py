@@ -8,7 +8,7 @@ if False:  # for editors
 
 
 def publish(topic: str, value: object = b"") -> bool:
-    """As kube32.publish. It also returns False if the cluster has no broker."""
+    """As kube32.publish. It also returns False while the cluster is not connected to a broker."""
     return _publish("mqtt." + topic, value)
 
 

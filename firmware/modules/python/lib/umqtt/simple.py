@@ -65,7 +65,7 @@ class MQTTClient:
             raise OSError(
                 110, f"{len(data)} bytes were not sent: a board's limit is 1024, or 4096 with PSRAM"
             )
-        raise OSError(110, "not sent: if the cluster has no broker, run kube32-cli mqtt connect")
+        raise OSError(110, "not sent: see kube32-cli mqtt status, or run kube32-cli mqtt connect")
 
     def subscribe(self, topic: str | bytes, qos: int = 0) -> None:
         """The filter may have + and #."""
