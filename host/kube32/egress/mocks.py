@@ -2,7 +2,6 @@
 
 import os
 from http import HTTPStatus
-from http.client import responses
 from pathlib import Path
 from urllib.parse import urlsplit
 
@@ -10,7 +9,6 @@ from kube32.contract import ABI
 from kube32.model.objects import Obj
 from kube32.net import mock_log
 from kube32.net.service_call import ServiceCall
-from kube32.net.transfer import head_of
 
 _RECORDED_BODY_BYTES = 16 << 20
 
@@ -30,12 +28,11 @@ async def mocked(call: ServiceCall) -> tuple[int, bytes] | None:
     whole = await call.with_whole_body(_RECORDED_BODY_BYTES)
     if whole is None:
         return ABI.errors["K32_ERR_TOOBIG"], b"the request is too large for a mock"
-    status, body = mock_log.respond(Path(file), whole)
+    reply = mock_log.respond(Path(file), whole)
     if call.transfer is None:
-        return status, body[: call.capacity + 1]
-    headers = [(b"Content-Length", b"%d" % len(body))]
-    await call.transfer.write(head_of(status, responses.get(status, "").encode(), headers) + body)
-    return status, b""
+        return reply.status, reply.body[: call.capacity + 1]
+    await call.transfer.write(reply.head() + reply.body)
+    return reply.status, b""
 
 
 def has_mocks() -> bool:

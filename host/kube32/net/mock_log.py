@@ -3,6 +3,7 @@
 import base64
 from dataclasses import dataclass
 from http import HTTPStatus
+from http.client import responses
 from pathlib import Path
 from typing import Any
 from urllib.parse import urlsplit
@@ -11,6 +12,7 @@ import orjson
 
 from kube32.contract import ABI
 from kube32.net.service_call import ServiceCall
+from kube32.net.transfer import head_of
 from kube32.system.files import read_shared
 
 _SUFFIX = ".calls"
@@ -28,6 +30,24 @@ class Call:
     url: str
     headers: dict[str, str]
     body: str
+
+
+@dataclass(frozen=True, slots=True)
+class Reply:
+    """Without a `reason`, it has the usual one for its status."""
+
+    status: int
+    body: bytes = b""
+    reason: str | None = None
+    headers: tuple[tuple[str, str], ...] = ()
+
+    def head(self) -> bytes:
+        """The same on every node, with no header but its own and the body's length."""
+        reason = responses.get(self.status, "") if self.reason is None else self.reason
+        headers = [*self.headers, ("Content-Length", str(len(self.body)))]
+        return head_of(
+            self.status, reason.encode(), [(name.encode(), value.encode()) for name, value in headers]
+        )
 
 
 def url_matches(pattern: str, url: str) -> bool:
@@ -74,13 +94,14 @@ def _admit_real(mocks_file: Path, host: str) -> HTTPStatus:
     return HTTPStatus.FORBIDDEN if is_forbidden else HTTPStatus.NOT_FOUND
 
 
-def respond(mocks_file: Path, call: ServiceCall) -> tuple[int, bytes]:
-    """Records a call of a mocked host. Returns the status and the body of the newest mock that matches, or 404."""
+def respond(mocks_file: Path, call: ServiceCall) -> Reply:
+    """Records a call of a mocked host. Returns the response of the newest mock that matches, or 404."""
     append(mocks_file, call)
     for mock in reversed(_mocks_in(mocks_file)):
         if url_matches(mock["url"], call.url) and mock["method"] in ("", call.method):
-            return mock["status"], base64.b64decode(mock["body"])
-    return int(HTTPStatus.NOT_FOUND), b""
+            headers = tuple(map(tuple, mock["headers"]))
+            return Reply(mock["status"], base64.b64decode(mock["body"]), mock["reason"], headers)
+    return Reply(int(HTTPStatus.NOT_FOUND))
 
 
 def append(mocks_file: Path, call: ServiceCall) -> None:

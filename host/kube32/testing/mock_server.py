@@ -31,16 +31,17 @@ async def _serve(mocks_file: Path, request: web.BaseRequest) -> web.Response:
     call = ServiceCall(
         request.method, request.raw_path, tuple(request.headers.items()), await request.read(), 0, 0
     )
-    status, body = _response(mocks_file, call)
-    response = web.Response(status=status, body=body)
-    response.force_close()
-    return response
+    reply = _reply(mocks_file, call)
+    if request.transport is not None:  # aiohttp would add headers that the simulator's mocks lack
+        request.transport.write(reply.head() + reply.body)
+        request.transport.close()
+    return web.Response()
 
 
-def _response(mocks_file: Path, call: ServiceCall) -> tuple[int, bytes]:
+def _reply(mocks_file: Path, call: ServiceCall) -> mock_log.Reply:
     if not call.url.startswith("/"):
         return mock_log.respond(mocks_file, call)
     if call.url.startswith(_PEERS):
         verdict = mock_log.review_peer(mocks_file, call.url.removeprefix(_PEERS))
-        return HTTPStatus.OK, orjson.dumps(verdict)
-    return mock_log.admit(mocks_file, call.url.removeprefix("/")), b""
+        return mock_log.Reply(HTTPStatus.OK, orjson.dumps(verdict))
+    return mock_log.Reply(mock_log.admit(mocks_file, call.url.removeprefix("/")))

@@ -13,9 +13,13 @@ from kube32.contract import CONSTANTS
 from kube32.formats.text_files import TextError, read_bounded
 from kube32.formats.yaml_io import fields
 from kube32.formats.yaml_io.nodes import error_at
+from kube32.net.headers import is_for_callers
 
 METHODS = ("GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS")
 _BODY_BYTES = 1 << 20
+_HEADERS_BYTES = 4096
+_REASON_BYTES = 100
+_HEADER_NAME = re.compile(r"[\w!#$%&'*+.^`|~-]+", re.ASCII)
 _MOMENT = re.compile(r"(?:(\d{4}-\d\d-\d\d)[ T])?(\d\d:\d\d(?::\d\d)?(?:Z|[-+]\d\d:\d\d)?)", re.ASCII)
 
 
@@ -43,6 +47,8 @@ class Mock:
     method: str
     status: int
     body: bytes
+    reason: str | None = None
+    headers: tuple[tuple[str, str], ...] = ()
 
 
 def read_clock(node: yaml.Node, _: Path) -> tuple[str, Clock]:
@@ -95,7 +101,7 @@ def _outside_url(node: yaml.Node, given: Mapping[str, yaml.Node]) -> str:
 
 def read_mock(node: yaml.Node, folder: Path) -> tuple[str, Mock]:
     """The step's summary and action. Raises TextError."""
-    given = fields.mapping(node, "mock", ("url", "method", "status", "body", "file"))
+    given = fields.mapping(node, "mock", ("url", "method", "status", "reason", "headers", "body", "file"))
     url = _outside_url(node, given)
     if "body" in given and "file" in given:
         raise error_at(given["file"], "give either body or file")
@@ -109,4 +115,27 @@ def read_mock(node: yaml.Node, folder: Path) -> tuple[str, Mock]:
         except (TextError, ValueError) as error:
             raise error_at(given["file"], f"{file}: {error}") from None
     status = fields.whole(given["status"], "status", 200, 599) if "status" in given else 200
-    return url, Mock(url, method_of(given, ""), status, body)
+    reason = _one_line(given["reason"], "reason") if "reason" in given else None
+    if reason and len(reason.encode()) > _REASON_BYTES:
+        raise error_at(given["reason"], f"reason can have at most {_REASON_BYTES} bytes")
+    headers = _response_headers(given["headers"]) if "headers" in given else ()
+    return url, Mock(url, method_of(given, ""), status, body, reason, headers)
+
+
+def _one_line(node: yaml.Node, name: str) -> str:
+    if not (written := fields.text(node, name)).isprintable():
+        raise error_at(node, f"{name} must be one line of printable characters")
+    return written.strip()
+
+
+def _response_headers(node: yaml.Node) -> tuple[tuple[str, str], ...]:
+    found = []
+    for name, value in fields.mapping(node, "headers").items():
+        if not _HEADER_NAME.fullmatch(name):
+            raise error_at(value, f"{name!r} is not the name of a header")
+        if not is_for_callers(name):
+            raise error_at(value, f"a mock cannot give the header {name}, because the node controls it")
+        found.append((name, _one_line(value, name)))
+    if sum(len(f"{name}: {value}\r\n".encode()) for name, value in found) > _HEADERS_BYTES:
+        raise error_at(node, f"the headers of a mock can have at most {_HEADERS_BYTES} bytes together")
+    return tuple(found)

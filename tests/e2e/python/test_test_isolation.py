@@ -138,6 +138,28 @@ def test_mocks_work_on_a_boards_control_plane(tmp_path):
 
 
 @pytest.mark.parametrize(
+    "options", [[], pytest.param(["--control-plane=devkit"], marks=pytest.mark.tier("nightly"))]
+)
+def test_a_mock_gives_its_reason_and_headers_and_can_redirect(tmp_path, options):
+    main = """\
+import requests
+from kube32 import route
+@route("/")
+def call(request):
+    response = requests.get("https://a.example/old")
+    return "%s %s %s" % (response.reason.decode(), sorted(response.headers.items()), response.text)
+"""
+    test = """\
+setup:
+- mock: {url: https://a.example/old, status: 302, headers: {Location: /new}}
+- mock: {url: https://a.example/new, status: 429, reason: Slow Down, headers: {Retry-After: 30}, body: later}
+steps:
+- request: {path: /, contains: "Slow Down [('Content-Length', '5'), ('Retry-After', '30')] later"}
+"""
+    assert run(write(tmp_path / "app", {"main.py": main, "test.yaml": test}), *options).returncode == 0
+
+
+@pytest.mark.parametrize(
     "options",
     [
         [],

@@ -32,7 +32,15 @@ async def test_the_newest_matching_mock_responds(tmp_path, monkeypatch, method, 
     monkeypatch.setenv("KUBE32_MOCKS", str(tmp_path / "mocks.json"))
     assert await mocked(call) is None
     rows = [
-        {"url": u, "method": m, "status": s, "body": base64.b64encode(b).decode()} for u, m, s, b in MOCKS
+        {
+            "url": u,
+            "method": m,
+            "status": s,
+            "body": base64.b64encode(b).decode(),
+            "reason": None,
+            "headers": [],
+        }
+        for u, m, s, b in MOCKS
     ]
     (tmp_path / "mocks.json").write_text(json.dumps(rows))
     assert await mocked(call) == response
