@@ -266,6 +266,20 @@ def test_a_program_that_rewrites_a_module_is_told_why_it_cannot(read, tmp_path, 
     assert [file.name for file in (tmp_path / "node/files").iterdir()] == ["new.py"]
 
 
+@pytest.mark.parametrize(
+    ("write", "refused"),
+    [
+        ("open('limits.py', 'w')", "limits.py"),
+        ("open('lib/limits.mpy', 'wb')", "lib/limits.mpy"),
+        ("os.rename('next', 'lib')", "lib/"),
+    ],
+)
+def test_no_other_path_replaces_a_module_in_silence(read, tmp_path, write, refused):
+    main = f"import limits, os\nos.mkdir('new')\nopen('new/limits.py', 'w').close()\nos.rename('new', 'next')\n{write}"
+    wanted = read(main, "storage: true", lib__limits="MOST = 20")
+    assert f"can't write {refused}: import runs only deployed code" in App(wanted, tmp_path / "node").log[-1]
+
+
 def test_a_module_that_only_a_string_names_is_packed(read):
     package = {
         "shapes____init__": "def load(name):\n    return __import__('shapes.' + name, None, None, True)"

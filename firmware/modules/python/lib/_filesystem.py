@@ -82,7 +82,7 @@ def open_file(path: str, mode: str) -> object:
     name = name_of(path)
     if "r" not in mode and name in ("", "sd"):
         raise OSError(21, name)  # EISDIR
-    if name.endswith(".py") and ("r" not in mode or "+" in mode):
+    if name.endswith((".py", ".mpy")) and ("r" not in mode or "+" in mode):
         import _deployed
 
         _deployed.check(name)

@@ -130,10 +130,10 @@ def rename(old: str, new: str) -> None:
     kind, replaced = stat(old)[0], _kind_of(new)
     if source == target:
         return
-    if target.endswith(".py"):
+    if kind == _volume.FOLDER or target.endswith((".py", ".mpy")):
         import _deployed
 
-        _deployed.check(target)
+        _deployed.check(target + "/" if kind == _volume.FOLDER else target)
     if kind == _volume.FOLDER and target.startswith(source + "/"):
         raise OSError(22, f"can't move {old} into itself")
     if replaced and replaced != kind:

@@ -27,13 +27,14 @@ def module(paths: Collection[str], settings: Settings) -> dict[str, bytes]:
 
 def may_rewrite_code(needs: Needs, settings: Settings, files: Iterable[References]) -> bool:
     """Whether it writes files, and names a Python file. It then needs the `open` that refuses such a write."""
-    names_code = any(text.endswith(".py") for file in files for text in file.strings)
+    names_code = any(text.endswith((".py", ".mpy")) for file in files for text in file.strings)
     return names_code and is_checked(needs, settings) and not all(call.only_reads for call in needs.opens)
 
 
 def write_guard(paths: Collection[str]) -> dict[str, bytes]:
     """For a program whose PVC is its root folder. `paths` are as for `module`."""
-    return optional.variant("_deployed.py", _PATHS="\n".join(sorted(paths)))
+    shadowing = {path.removeprefix("lib/") for path in paths}  # a board looks in the root folder first
+    return optional.variant("_deployed.py", _PATHS="\n".join(["", *sorted({*paths, *shadowing}), ""]))
 
 
 def notes(needs: Needs) -> Iterator[Finding]:
