@@ -216,6 +216,9 @@ def _read(file: Path, boot: Path | None, settings: Settings, errors: Errors) -> 
     ]
     warnings += needs.failing_calls
     warnings += [note for each, tree in trees.items() for note in mistakes.stars_after_keywords(each, tree)]
+    if "requests.py" in library and compaction.DRIVER not in library:
+        own = {each: tree for each, tree in trees.items() if not each.is_relative_to(file.parent / "lib")}
+        warnings += [note for item in own.items() for note in mistakes.calls_that_hold_tasks(*item)]
     warnings += absent.findings(trees, file, set(map(packing_library.module_name, references)))
     warnings += stored_modules.notes(needs)
     if stored_modules.is_checked(needs, settings):

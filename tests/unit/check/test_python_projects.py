@@ -151,7 +151,7 @@ def test_a_refused_call_does_not_hide_the_rest_of_the_program(tmp_path, setting,
         "name = time.strftime('%F')  # error: add: import time",
         f"open(name, 'a')  {mark}",
         "@route('/')",
-        "async def index(request): pass  # error: cannot be async",
+        "async def index(): pass  # error: write async def index(request)",
     ]
     files = {"devices.yaml": setting, "settings.json": "{}", "secrets.yaml": "LOG_TOKEN: abc"}
     assert_marked(tmp_path / "app", files | {"main.py": "\n".join(main)})

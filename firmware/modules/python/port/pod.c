@@ -21,6 +21,8 @@ enum {
     // An event waits so long for a subscription that the program has yet to register.
     EVENT_WAIT_MS = 2000,
     EVENT_POLL_MS = 10,
+    // As in _async_routes.py. A migration waits only 10 s for a request.
+    ROUTE_WAIT_MS = 8000,
     REPL_ID_CHARS = 8,
     // Between two looks at whether failures must be reported.
     SUMMARY_MS = 1000,
@@ -33,6 +35,7 @@ static const char *const stage_paths[] = {"__migration__.mpy", "__boot__.mpy", "
 MP_REGISTER_ROOT_POINTER(char *inbox);
 
 uint8_t running_flags;
+bool is_route_waiting;
 static uint32_t memory_end;
 static char program_id[PROGRAM_ID_CHARS], repl_id[REPL_ID_CHARS];
 static uint16_t files_checked_ms = -TICK_MS; // the clock's low bits
@@ -310,8 +313,29 @@ static bool await_subscription(int64_t deadline_ms) {
     return false;
 }
 
+// Runs the rest of the program until the task of an async route has extended the list, whose first item
+// responds.
+static void await_route(const mp_obj_list_t *outcome) {
+    const int64_t deadline_ms = k32_time_ms() + ROUTE_WAIT_MS;
+    is_route_waiting = true;
+    wake_threads();
+    for (;;) {
+        const int64_t due = run_due(), now = k32_time_ms();
+        if (outcome->len > 1 || now >= deadline_ms) {
+            break;
+        }
+        if (due > now) {
+            block_without_callbacks(EVENT_POLL_MS);
+        }
+    }
+    is_route_waiting = false;
+    begin_call(SLICE_MS);
+    mp_call_function_0(outcome->items[0]);
+}
+
 // The body reuses the buffer, because a large request would not fit twice. A hook returns 404 if no handler
-// takes the message, and 405 if a route has its path but not its method.
+// takes the message, and 405 if a route has its path but not its method. For an async route it returns a
+// list.
 static void deliver(const void *argument) {
     const Message *message = argument;
     const mp_obj_t head = mp_obj_new_bytes((const byte *)message->head, message->head_length);
@@ -331,6 +355,8 @@ static void deliver(const void *argument) {
         refuse(404, MP_ERROR_TEXT("Not Found\n"));
     } else if (result == MP_OBJ_NEW_SMALL_INT(405)) {
         refuse(405, MP_ERROR_TEXT("Method Not Allowed\n"));
+    } else if (mp_obj_is_exact_type(result, &mp_type_list)) {
+        await_route(MP_OBJ_TO_PTR(result));
     }
 }
 

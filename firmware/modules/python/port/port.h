@@ -75,6 +75,8 @@ void release_loaded_bytes(void);
 // --- pod.c
 
 extern uint8_t running_flags;
+// Whether the threads run below a request, which waits for the task of an async route.
+extern bool is_route_waiting;
 // Prints a format with at most one value. Unlike a literal, it takes no heap in the flat runtime.
 void log_text(mp_rom_error_text_t format, uintptr_t value);
 void log_exception(mp_obj_t exception);

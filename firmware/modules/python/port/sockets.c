@@ -67,8 +67,10 @@ static int32_t perform_call(uint32_t operation, const uintptr_t *a) {
     } else if (!has_open_calls()) {
         return result;
     } else if (operation == HTTP_OPEN) {
+        // A freeze waits for the route, which may need this call.
+        const uint32_t flags = is_route_waiting ? a[11] & ~K32_HTTP_MAY_WAIT : a[11];
         result = k32_http_open(a[0], (void *)a[1], a[2], (void *)a[3], a[4], (void *)a[5], a[6], (void *)a[7],
-                               a[8], a[9], a[10], a[11]);
+                               a[8], a[9], a[10], flags);
     } else if (operation == HTTP_SEND) {
         result = k32_http_send(a[0], (void *)a[1], a[2]);
     } else {

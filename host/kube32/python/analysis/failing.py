@@ -21,7 +21,7 @@ def of_call(name: str, call: Call, *, is_driver: bool) -> Finding | None:
         return None
     if name.startswith("machine.") and (advice := _missing_from_machine().get(name.removeprefix("machine."))):
         cause = f"a pod has no {name}: {advice}"
-    elif name == "_thread.start_new_thread" and is_driver:
+    elif name in ("_thread.start_new_thread", "asyncio.to_thread") and is_driver:
         cause = "a driver cannot start a thread; use asyncio or a Timer"
     elif name in ("machine.Timer", "?.init") and _is_too_fast(call):
         cause = f"a periodic Timer needs a period of at least {_LEAST_PERIOD_MS} ms"

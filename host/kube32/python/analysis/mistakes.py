@@ -9,7 +9,10 @@ from pathlib import Path
 from kube32.console.errors import UserError
 from kube32.console.findings import Finding, Place
 from kube32.python.analysis.certainty import failure
+from kube32.python.analysis.streams import _own_nodes
 from kube32.python.packing import library
+
+_REQUESTS = ("request", "get", "head", "post", "put", "patch", "delete")
 
 
 def package_names(package: str) -> list[str]:
@@ -75,18 +78,32 @@ def _has_exposed_colon(expression: str) -> bool:
 def routes_without_request(file: Path, tree: ast.Module) -> Iterator[Finding]:
     """A finding for each function that `route` decorates directly, and that takes too few arguments."""
     for node in ast.walk(tree):
-        match node:
-            case ast.FunctionDef(
-                decorator_list=[
-                    *_,
-                    ast.Call(
-                        ast.Name("route") | ast.Attribute(ast.Name("kube32"), "route"),
-                        [ast.Constant(str(path)), *_],
-                    ),
-                ]
-            ):
+        if not isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef):
+            continue
+        match node.decorator_list:
+            case [
+                *_,
+                ast.Call(
+                    ast.Name("route") | ast.Attribute(ast.Name("kube32"), "route"),
+                    [ast.Constant(str(path)), *_],
+                ),
+            ]:
                 wanted = ["request", *(part[1:-1] for part in path.split("/") if part.startswith("<"))]
                 given = node.args
                 if not (given.vararg or given.kwarg) and len(given.args + given.kwonlyargs) < len(wanted):
-                    header = f"def {node.name}({', '.join(wanted)})"
+                    kind = "async def" if isinstance(node, ast.AsyncFunctionDef) else "def"
+                    header = f"{kind} {node.name}({', '.join(wanted)})"
                     yield failure(Place(file, node.lineno), f"each request will fail: write {header}")
+
+
+def calls_that_hold_tasks(file: Path, tree: ast.Module) -> Iterator[Finding]:
+    """A note for the first call of `requests` in the body of a coroutine."""
+    coroutines = (node for node in ast.walk(tree) if isinstance(node, ast.AsyncFunctionDef))
+    for node in (node for coroutine in coroutines for node in _own_nodes(coroutine.body)):
+        match node:
+            case ast.Call(ast.Attribute(ast.Name("requests" | "urequests"), name)) if name in _REQUESTS:
+                yield Place(file, node.lineno).note(
+                    "no other task runs during this call; to let them run, write "
+                    f"await asyncio.to_thread({ast.unparse(node.func)}, ...)"
+                )
+                return

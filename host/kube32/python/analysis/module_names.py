@@ -34,7 +34,7 @@ _NATIVE = {
 # The further files whose names a module of the library passes on.
 _PARTS = {
     "os": ("_files.py", "_folders.py"),
-    "asyncio": ("asyncio/core.py",),
+    "asyncio": ("asyncio/core.py", "_to_thread.py"),
     "_thread": ("_second_thread.py",),
 }
 _PLACEHOLDERS = ("typing", "__future__")

@@ -206,7 +206,12 @@ def _note(needs: Needs, name: str, call: Call) -> None:
             needs.topics |= _topics(needs, call, devices, NAMES.ann_topics, NAMES.device_topic_prefix)
         case "<async>":
             for each in (value.name for value in call.get(0, "") if isinstance(value, Named)):
-                if each in ("kube32.route", "kube32.driver.action", "kube32.driver.output"):
+                if each == "kube32.route":  # packing/features/expressions.py has not recognized it
+                    raise call.place.error(
+                        "for an async route, import route from kube32 by name, and write @route(...) on one line",
+                        1,
+                    )
+                if each in ("kube32.driver.action", "kube32.driver.output"):
                     raise call.place.error(f"a function for {each} cannot be async", 1)
 
 

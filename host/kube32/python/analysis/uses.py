@@ -42,7 +42,16 @@ def attribute_names(trees: Iterable[ast.Module]) -> set[str]:
 
 def starts_thread(files: Mapping[str, References]) -> bool:
     """Whether a program may start a thread of the built-in module. A driver needs that thread for its readings."""
-    if not any("start_new_thread" in file.words for file in files.values()):
+    return _is_in_app(files, {"start_new_thread", "to_thread"}, "_thread.py")
+
+
+def awaits_thread(files: Mapping[str, References]) -> bool:
+    """The same for `asyncio.to_thread`."""
+    return _is_in_app(files, {"to_thread"}, "asyncio/__init__.py")
+
+
+def _is_in_app(files: Mapping[str, References], words: set[str], module_path: str) -> bool:
+    if not any(words & file.words for file in files.values()):
         return False
     library = packing_library.reached(files)
-    return "_thread.py" in library and "kube32/driver.py" not in library
+    return module_path in library and "kube32/driver.py" not in library

@@ -1,9 +1,10 @@
-"""Edits MicroPython's asyncio for programs with sockets, so that a timeout loses no received bytes."""
+"""Edits MicroPython's asyncio: with sockets, a timeout loses no received bytes, and it can have `to_thread`."""
 
 import re
 
 from kube32.python.packing import library as packing_library
 
+_PACKAGE = "asyncio/__init__.py"
 _STREAM, _FUNCS = "asyncio/stream.py", "asyncio/funcs.py"
 # A wait for more data, in a method that has collected some in the variable `r` or `l`.
 _WAIT = re.compile(r"^( +)(yield .*queue_read.*)\n(?=\1([rl])2 = )", re.MULTILINE)
@@ -32,3 +33,9 @@ def edited(library: set[str]) -> dict[str, bytes]:
     return {
         path: packing_library.compiled_text(path, text) for path, text in texts.items() if path in library
     }
+
+
+def with_threads() -> dict[str, bytes]:
+    """The package, with `to_thread` among the names that it loads on first use."""
+    text = packing_library.sources()[_PACKAGE] + '_attrs["to_thread"] = "threads"\n'
+    return {_PACKAGE: packing_library.compiled_text(_PACKAGE, text)}

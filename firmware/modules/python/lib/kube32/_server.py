@@ -128,7 +128,7 @@ def _result(request: Request) -> tuple[object] | int:
     return status
 
 
-def _handle(head: bytes, body: bytes) -> int | None:
+def _handle(head: bytes, body: bytes) -> int | list | None:
     """The runtime sends a refusal, because it knows whether the program is still starting."""
     try:
         result = _result(Request(head, body))
@@ -137,15 +137,21 @@ def _handle(head: bytes, body: bytes) -> int | None:
         (result,) = result
     except _BadRequest as error:
         result = (f"{error}\n", 400)
+    return _respond(result)
+
+
+def _respond(result: object) -> list | None:
+    """A list is from _async_routes."""
     if not isinstance(result, Response):
         result = Response(
             *(("", 204) if result is None else result if isinstance(result, tuple) else (result,))
         )
-    result._send()
-    return None
+    return result._send()
 
 
-def route(path: str, methods: tuple[str, ...] | list[str] = ("GET",)) -> Callable:
+def route(
+    path: str, methods: tuple[str, ...] | list[str] = ("GET",), _wrap: Callable | None = None
+) -> Callable:
     """Decorates a function that takes a Request, and each <name> of the path as a keyword argument.
 
     It returns a Response, a body, a tuple of a body and a status, or None for status 204.
@@ -154,7 +160,7 @@ def route(path: str, methods: tuple[str, ...] | list[str] = ("GET",)) -> Callabl
         raise ValueError('route() takes a path that starts with "/"')
 
     def register(handler: Callable) -> Callable:
-        _routes.append((path.split("/"), methods, handler))
+        _routes.append((path.split("/"), methods, _wrap(handler) if _wrap else handler))
         _k32.hook(0, _handle)
         return handler
 

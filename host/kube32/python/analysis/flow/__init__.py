@@ -258,6 +258,8 @@ class Flow(Calls):
         for decorator in getattr(node, "decorator_list", ()):
             self._evaluate(decorator, scope)
             if isinstance(decorator, ast.Call) and isinstance(node, ast.AsyncFunctionDef):
+                if any(each.arg == "_wrap" for each in decorator.keywords):  # a route that can await
+                    continue
                 arguments: dict[object, Values] = {0: self._evaluate(decorator.func, scope)}
                 self.calls.append(("<async>", Call(node, scope.file, arguments, is_live=True)))
         if isinstance(node, ast.ClassDef):

@@ -10,6 +10,7 @@ from kube32.python.source.references import references_of
 
 _COMPLEX = '__import__("_k32complex").complex'
 _ENTERED = '__import__("_thread")._entered'
+_AWAITED = '__import__("kube32._async_routes", None, None, True).awaited'
 _F_STRING_QUOTE = re.compile(rb"""(?i)(?<![\w"'])r?fr?(["'])""")
 
 _Edit = tuple[ast.expr, str]
@@ -21,6 +22,8 @@ def rewrite(sources: Mapping[str, loader.Source]) -> None:
     shares_locks = _shares_locks(sources)
     for source in parsed:
         edits = list(_complex_numbers(source.tree))
+        if "async" in source.text:
+            edits += _async_routes(source.tree)
         if shares_locks:
             edits += _possible_locks(source.tree)
         if edits:
@@ -30,7 +33,7 @@ def rewrite(sources: Mapping[str, loader.Source]) -> None:
 
 def _shares_locks(sources: Mapping[str, loader.Source]) -> bool:
     """Whether the program gets the `_thread` with a second thread, and has a lock."""
-    if not any("start_new_thread" in source.text for source in sources.values()):
+    if not any("_thread" in source.text for source in sources.values()):
         return False
     files = {path: references_of(source.tree, path) for path, source in sources.items()}
     return uses.starts_thread(files) and any("allocate_lock" in file.words for file in files.values())
@@ -74,6 +77,17 @@ def _possible_locks(tree: ast.Module) -> Iterator[_Edit]:
             is_variable = isinstance(item.context_expr, ast.Name | ast.Attribute | ast.Subscript)
             if is_variable and not item.optional_vars:
                 yield item.context_expr, f"{_ENTERED}({ast.unparse(item.context_expr)})"
+
+
+def _async_routes(tree: ast.Module) -> Iterator[_Edit]:
+    bindings = references_of(tree, loader.MAIN_PATH).bindings
+    names = {variable for variable, value in bindings if value == "kube32.route"}
+    names |= {f"{variable}.route" for variable, value in bindings if value == "kube32"}
+    for function in (node for node in ast.walk(tree) if isinstance(node, ast.AsyncFunctionDef)):
+        for decorator in function.decorator_list:
+            if isinstance(decorator, ast.Call) and ast.unparse(decorator.func) in names:
+                arguments = [*decorator.args, *(each.value for each in decorator.keywords)]
+                yield from ((last, f"{ast.unparse(last)}, _wrap={_AWAITED}") for last in arguments[-1:])
 
 
 def _edited(text: str, edits: list[_Edit]) -> str:

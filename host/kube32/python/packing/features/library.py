@@ -5,13 +5,14 @@ from collections.abc import Collection, Mapping
 
 from kube32.python.analysis import uses
 from kube32.python.analysis.needs import Needs
+from kube32.python.packing import asyncio_edits, optional
 from kube32.python.packing import library as packing_library
-from kube32.python.packing import optional
 from kube32.python.source.references import References
 from kube32.python.source.settings import Settings
 
 _MQTT = {"umqtt/simple.py": "_mqtt_simple.py", "umqtt/robust.py": "_mqtt_robust.py"}
 _THREAD = {"_thread.py": "_second_thread.py", "_lock.py": "_lock.py"}
+_TO_THREAD = {"asyncio/threads.py": "_to_thread.py"}
 _HASHLIB = {"hashlib.py": "_sha1.py"}
 _PIN = "machine/_pin.py"
 _I2C, _TIME, _SELECT = "machine/_i2c.py", "time.py", "select.py"
@@ -39,6 +40,8 @@ def replacements(program: Mapping[str, References], needs: Needs, settings: Sett
         found |= _HASHLIB
     if uses.starts_thread(program):
         found |= _THREAD
+    if uses.awaits_thread(program):
+        found |= _TO_THREAD
     return found
 
 
@@ -92,9 +95,12 @@ def variants(
         if optional.LOCAL_TIME in library:
             options[optional.LOCAL_TIME]["_TABLE"] = settings.zone_table
         added += ["machine/_rtc.py", "_calendar.py"]
-    if "_thread.py" in replaced:
+    awaits_thread = _TO_THREAD.keys() <= set(replaced)
+    if awaits_thread or "_thread.py" in replaced:
         use("THREAD", "_http.py")
     found = {path: packing_library.compiled(path) for path in added}
+    if awaits_thread:
+        found |= asyncio_edits.with_threads()
     for path, values in options.items():
         if values:
             found |= optional.variant(path, is_enabled=path in enabled, **values)
