@@ -120,8 +120,8 @@ def test_boot_py_runs_first_whatever_it_imports(tmp_path, boot):
 
 
 def test_a_faulty_boot_py_is_refused(tmp_path):
-    with pytest.raises(UserError, match=r"boot\.py:2: there is no module webrepl; use kube32-cli repl"):
-        read(tmp_path, {"boot.py": "print(1)\nimport webrepl"})
+    with pytest.raises(UserError, match=r"boot\.py:2: there is no module webrepl_setup; use kube32-cli repl"):
+        read(tmp_path, {"boot.py": "print(1)\nimport webrepl_setup"})
 
 
 @pytest.mark.parametrize("name", ["main.py", "boot.py"])

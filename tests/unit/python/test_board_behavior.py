@@ -280,6 +280,11 @@ def test_no_other_path_replaces_a_module_in_silence(read, tmp_path, write, refus
     assert f"can't write {refused}: import runs only deployed code" in App(wanted, tmp_path / "node").log[-1]
 
 
+def test_statvfs_without_storage_names_the_setting(read, tmp_path):
+    log = App(read("import os\nos.statvfs('/')"), tmp_path / "node").log
+    assert "/ is in no volume: add 'storage: true' to devices.yaml" in log[-1]
+
+
 def test_a_module_that_only_a_string_names_is_packed(read):
     package = {
         "shapes____init__": "def load(name):\n    return __import__('shapes.' + name, None, None, True)"

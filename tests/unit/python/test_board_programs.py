@@ -135,6 +135,19 @@ def test_a_guarded_import_of_esp_gets_its_stub(build, use, others, printed):
     assert log_of(build(main, **{"other": ""} | others)) == [printed]
 
 
+def test_a_boot_file_may_start_the_webrepl(build):
+    built = build("print('main')", boot="import webrepl\nwebrepl.start(password='secret')")
+    assert log_of(built) == ["[python] a pod has no WebREPL: use kube32-cli repl", "main"]
+
+
+def test_an_adc_pin_of_another_chip_is_named_with_its_line(build):
+    (warning,) = build("from machine import ADC, Pin\nADC(Pin(10))\nADC(Pin(27))").warnings
+    assert (warning.place.line, warning.message) == (
+        3,
+        "a pod cannot use GPIO 27 as an ADC input; use GPIO 1 to 10",
+    )
+
+
 def test_a_library_that_imports_thread_has_its_locks(build):
     worker = """\
 import _thread

@@ -88,8 +88,8 @@ def test_boot_py_runs_first_with_the_same_variables(read):
         "set",
     ]
     assert read("Pin(4, Pin.OUT)", boot="from machine import Pin").needs.outputs == {4}
-    with pytest.raises(UserError, match="there is no module webrepl"):
-        read("", boot="import webrepl")
+    with pytest.raises(UserError, match="there is no module webrepl_setup"):
+        read("", boot="import webrepl_setup")
 
 
 def test_mistakes_with_kube32_are_found_before_the_pod_runs(read):

@@ -64,7 +64,12 @@ def _normal(path: str) -> str:
 def statvfs(path: str) -> tuple[int, ...]:
     """The root folder stands for the PVC."""
     space = bytearray(16)
-    _k32.fs_space("" if path == "/" else path, space)
+    try:
+        _k32.fs_space("" if path == "/" else path, space)
+    except OSError as error:
+        if error.errno == 1:  # EPERM
+            raise OSError(1, path + " is in no volume: add 'storage: true' to devices.yaml")
+        raise
     total = int.from_bytes(space[:8], "little") // _BLOCK_BYTES
     free = int.from_bytes(space[8:], "little") // _BLOCK_BYTES
     return _BLOCK_BYTES, _BLOCK_BYTES, total, free, free, 0, 0, 0, 0, 96

@@ -14,7 +14,7 @@ _ALTERNATIVES = {
     "pyb stm rp2 microbit pycom": "this code is for another chip: use a version for the ESP32, which imports machine",
     "board busio digitalio analogio": "this code is for CircuitPython: use a MicroPython version",
     "mip upip": "install packages on this computer, with kube32-cli install",
-    "webrepl": "use kube32-cli repl",
+    "webrepl_setup": "use kube32-cli repl",
     "vfs btree": "use open on a volume, or kube32.state",
 }
 

@@ -83,7 +83,7 @@ class Hardware:
             case "machine.Pin.init":
                 self._pin(call, one(call.receiver), call.get(0, "mode"))
             case "machine.ADC":
-                self._needs.analog |= _numbers(self._pins(call, call.get(0, "pin"), "adc1-channel-N"))
+                self._analog(call)
             case "machine.I2C" | "machine.SoftI2C" | "machine.I2C.init":
                 self._i2c(name, call)
             case "machine.UART" | "machine.UART.init" | "kube32.driver.uart":
@@ -111,6 +111,14 @@ class Hardware:
                 self._needs.timed_pins |= {str(pin) if isinstance(pin, int) else "all" for pin in pins}
             case "esp32.RMT":
                 self._transmitter(call)
+
+    def _analog(self, call: Call) -> None:
+        pins = _numbers(self._pins(call, call.get(0, "pin"), "adc1-channel-N"))
+        self._needs.analog |= pins
+        last = HARDWARE_LIMITS.adc_channels
+        for pin in sorted(pin for pin in pins if not 1 <= pin <= last):
+            finding = call.place.warning(f"a pod cannot use GPIO {pin} as an ADC input; use GPIO 1 to {last}")
+            self._needs.failing_calls[finding] = None
 
     def _may_get_clock(self, bus: Call) -> bool:
         """Objects with one id share their pins, so a call may set those of another, unless only one of them runs."""
