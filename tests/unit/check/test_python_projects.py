@@ -145,13 +145,14 @@ def test_a_failed_build_does_not_hide_the_other_mistakes(tmp_path):
 )
 def test_a_refused_call_does_not_hide_the_rest_of_the_program(tmp_path, setting, mark):
     main = [
-        "from kube32 import env, route",
+        "from kube32 import env, route, stream",
         "open('settings.json')  # error: files: [settings.json]",
         "print(env('LOG_TOKN'))  # warning: did you mean 'LOG_TOKEN'",
         "name = time.strftime('%F')  # error: add: import time",
         f"open(name, 'a')  {mark}",
         "@route('/')",
-        "async def index(): pass  # error: write async def index(request)",
+        "async def index(): pass  # warning: write async def index(request)",
+        "stream('/events', 'news')  # error: takes a list of topics",
     ]
     files = {"devices.yaml": setting, "settings.json": "{}", "secrets.yaml": "LOG_TOKEN: abc"}
     assert_marked(tmp_path / "app", files | {"main.py": "\n".join(main)})
