@@ -12,6 +12,8 @@ from kube32_build.system_packages import MissingPackages
 from tests.conftest import ROOT
 from tests.support.checking import write
 from tests.unit.python.manual import python_blocks
+from tests.unit.python.packed_rig import start
+from tests.unit.python.project_rig import project
 from tests.unit.python.rig import Pod
 
 from kube32.project.new import new_project
@@ -101,7 +103,7 @@ def test_every_function_has_annotations():
 
 
 @pytest.mark.parametrize("file", sorted(generating._BUILT_IN.iterdir()), ids=lambda file: file.stem)
-def test_the_runtime_has_what_a_written_stub_declares(file):
+def test_the_runtime_has_what_a_written_stub_declares(file, tmp_path):
     def names(body, owner):
         for node in body:
             name = node.target.id if isinstance(node, ast.AnnAssign) else getattr(node, "name", "_")
@@ -112,4 +114,8 @@ def test_the_runtime_has_what_a_written_stub_declares(file):
 
     module = file.name.partition(".")[0]
     lines = [f"import {module}", *names(ast.parse(file.read_text()).body, module), "print('found')"]
-    assert Pod("\n".join(lines)).run(50).log == ["found"]
+    main = "\n".join(lines)
+    pod = (
+        start(project(tmp_path / "app", main)) if module == "asyncio" else Pod(main)
+    )  # deploy adds to_thread
+    assert pod.run(50).log == ["found"]
