@@ -11,6 +11,7 @@ from kube32.conformance.session import OCTETS, Session, manifest
 from kube32.conformance.viewers import Viewer
 from kube32.contract import NAMES
 from kube32.model.objects import Obj
+from kube32.net.hosts import is_loopback
 
 _BACKEND = {"service": {"name": "web", "port": {"number": 80}}}
 _PORTS = [{"port": 80}]
@@ -153,7 +154,10 @@ async def migration(s: Session) -> None:
     service = await s.create("Service", "web", metadata=_streams("/events=news"), spec=spec)
     await s.create("Ingress", "web", spec=_rules(s))
     node_port = Listener(s, node.host, service["spec"]["ports"][0]["nodePort"])
-    viewers = [await _view(node), await _view(node_port)]
+    viewers = [await _view(node)]
+    # Nodes on one computer race for a NodePort, and the winner may be one that serves no viewers.
+    if not is_loopback(node.host) or all(each.limits.node_viewers for each in s.side.nodes):
+        viewers.append(await _view(node_port))
     for step, target in enumerate((s.nodes[1], s.nodes[0], "")):
         payloads = [f"{step}.{index}" for index in range(3)]
         await pod.run(*(("k32_publish", "news", payload) for payload in payloads))
@@ -164,7 +168,8 @@ async def migration(s: Session) -> None:
                 f"events of step {step}", await _next(s, viewer, 3), [f"data: {each}" for each in payloads]
             )
     await s.patch("Service", "web", metadata=_streams(None))
-    s.expect("without the annotation", [await _in_time(s, viewer.rest()) for viewer in viewers], [[], []])
+    rests = [await _in_time(s, viewer.rest()) for viewer in viewers]
+    s.expect("without the annotation", rests, [[]] * len(viewers))
 
 
 @scenario("Ingress", "Service", on_node=True, pods=1, disruptive=True, may_skip=True)
