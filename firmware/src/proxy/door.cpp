@@ -45,17 +45,37 @@ Headers for_pod(const net::Exchange &exchange) {
     return found;
 }
 
-// Browsers send Sec-Fetch-Site only to https and to localhost. Elsewhere, Origin must name the Host.
-bool is_cross_site_command(const net::RequestHead &request) {
+// Whether no other site can own the name, and point it at this node (DNS rebinding).
+bool is_local(std::string_view host) {
+    const std::string name = ascii_lower(before_first(host, ':'));
+    for (const std::string_view domain : names::local_domains) {
+        if (name.ends_with(domain)) {
+            return true;
+        }
+    }
+    // An IPv6 address has no dot before its first colon, and browsers take a final number for an IPv4
+    // address.
+    return !contains(name, ".") || is_digits(after_last(name, '.'));
+}
+
+// Why a browser's command is refused, or nothing. Browsers send Sec-Fetch-Site only to https and to
+// localhost. Elsewhere, Origin must name the Host.
+std::string_view refusal_of_page(const net::RequestHead &request, bool names_host) {
     if (request.method == "GET" || request.method == "HEAD") {
-        return false;
+        return {};
     }
     if (const auto site = request.headers.find("sec-fetch-site")) {
-        return *site != "same-origin" && *site != "none";
+        return *site == "same-origin" || *site == "none" ? "" : text::devices::cross_site.text;
     }
     const auto origin = request.headers.find("origin");
-    return origin &&
-           !net::same_name(origin->substr(origin->rfind('/') + 1), request.headers.find("host").value_or(""));
+    if (!origin) {
+        return {};
+    }
+    const std::string_view host = request.headers.find("host").value_or("");
+    if (!net::same_name(after_last(*origin, '/'), host)) {
+        return text::devices::cross_site.text;
+    }
+    return names_host || is_local(host) ? "" : text::devices::unnamed_host.text;
 }
 
 enum class Got : uint8_t { whole, too_large, too_much, late, broken };
@@ -190,8 +210,10 @@ async::Task<PodAnswer> Door::ask(net::Exchange &exchange) {
     if (!port) {
         co_return instead;
     }
-    if (port->is_device && is_cross_site_command(exchange.request)) {
-        co_return in_words(403, text::devices::cross_site.text);
+    const std::string_view refusal =
+        port->is_device ? refusal_of_page(exchange.request, port->names_host) : "";
+    if (!refusal.empty()) {
+        co_return in_words(403, refusal);
     }
     Room room(body_bytes_);
     const Got got = co_await read_body(loop_, exchange, room, request.body);

@@ -68,8 +68,9 @@ std::optional<Backend> match(const RouteTable &table, std::string_view host, std
             const std::tuple<int, bool, size_t, bool> rank(host_rank(wanted, name), is_stream,
                                                            fits ? below.size() + 1 : 0, fits && is_exact);
             if (std::get<0>(rank) != 0 && (fits || is_stream) && (!best || rank > best_rank)) {
-                best = Backend{ingress["namespace"].text(), rule["service"].text(),
-                               port_of(rule["port"].text()), is_stream ? streams : std::string()};
+                best =
+                    Backend{ingress["namespace"].text(), rule["service"].text(), port_of(rule["port"].text()),
+                            is_stream ? streams : std::string(), !wanted.empty()};
                 best_rank = rank;
             }
         }

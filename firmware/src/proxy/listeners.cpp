@@ -55,6 +55,9 @@ class Listeners::Ingress final : public Door {
         if (backend->port != 0) {
             found = table_.find(backend->space, backend->service, backend->port);
         }
+        if (found) {
+            found->names_host = backend->names_host;
+        }
         if (!backend->streams.empty()) { // it needs no Service
             if (!found) {
                 found.emplace().space = backend->space;

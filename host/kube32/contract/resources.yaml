@@ -899,6 +899,7 @@ names:
     kube32.io/stats-topic: "requests are not counted"
     kube32.io/placement=hardware: "pods do not follow their hardware, so this one needs a node with all its devices"
     kube32.io/rmt-rx: "receive pulses with the resource esp32.io/edges"
+  local_domains: [.local, .localhost, .localdomain, .internal, .home.arpa, .home, .lan]   # no public DNS server can serve these
   migration_policies: [OnDrain, Never, Auto]
   placements: [fastest, hardware]
   empty_dir_policies: [Discard]

@@ -364,6 +364,8 @@ class Devices:
         """GPIO {pin} is a strapping pin: {effect}; use another pin if the part can pull it to that level"""
     def cross_site(self) -> str:
         """a Device takes no commands from the pages of other sites"""
+    def unnamed_host(self) -> str:
+        """a Device takes commands from a page at a public host name only if an Ingress rule names that host"""
     def no_node(self, *, name: object) -> str:
         """there is no node \"{name}\": see kubectl get nodes"""
     def name_taken(self, *, kind: object, name: object) -> str:

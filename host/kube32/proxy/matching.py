@@ -6,12 +6,16 @@ from kube32.proxy.table import PathRule, RouteTable
 
 
 class Backend(NamedTuple):
-    """A port of a Service. `topics` are those of the Ingress's own stream at the request's path."""
+    """A port of a Service. `topics` are those of the Ingress's own stream at the request's path.
+
+    `names_host` says that the rule is not for any host.
+    """
 
     namespace: str
     service: str
     port: int
     topics: frozenset[str] = frozenset()
+    names_host: bool = False
 
 
 def match(table: RouteTable, host: str, path: str) -> Backend | None:
@@ -31,7 +35,8 @@ def match(table: RouteTable, host: str, path: str) -> Backend | None:
     if not fitting:
         return None
     _, best = max(fitting, key=lambda found: found[0])
-    return Backend(best.namespace, best.service, best.port, best.streams.get(path, frozenset()))
+    topics = best.streams.get(path, frozenset())
+    return Backend(best.namespace, best.service, best.port, topics, names_host=bool(best.host))
 
 
 def _host_rank(wanted: str, host: str) -> int:

@@ -11,6 +11,7 @@ from kube32.contract import CONSTANTS, Limits, text
 from kube32.net.headers import FOR_PODS
 from kube32.net.pod_failures import failure_in_words, pod_failure
 from kube32.net.urls import path_fault
+from kube32.proxy._origins import refusal_of_page
 from kube32.proxy.forward import Forwarder, NoAnswer
 from kube32.proxy.http.messages import Request
 from kube32.proxy.http.reader import too_busy
@@ -100,8 +101,8 @@ class Listener(HttpListener):
         has_streams = backend.topics or (port and port.streams)
         if has_streams and request.method == "GET" and (feed := self._feed(host, path)):
             return partial(self._view, key, feed, partial(self._feed, host, path))
-        if port and port.is_device and _is_cross_site_command(request):
-            return always(failed(failure_in_words(HTTPStatus.FORBIDDEN, text.devices.cross_site())))
+        if port and port.is_device and (cause := refusal_of_page(request, names_host=backend.names_host)):
+            return always(failed(failure_in_words(HTTPStatus.FORBIDDEN, cause)))
         return partial(self._forward, *key)
 
     def _feed(self, host: str, path: str) -> Feed | None:
@@ -156,16 +157,6 @@ def always(answer: PodAnswer) -> Send:
         return answer
 
     return send
-
-
-def _is_cross_site_command(request: Request) -> bool:
-    """Browsers send Sec-Fetch-Site only to https and to localhost. Elsewhere, Origin must name the Host."""
-    if request.method in ("GET", "HEAD"):
-        return False
-    if (site := request.headers.get("sec-fetch-site")) is not None:
-        return site not in ("same-origin", "none")
-    origin = request.headers.get("origin")
-    return origin is not None and origin.rpartition("/")[2].lower() != request.headers.get("host", "").lower()
 
 
 def _resolve(request: Request) -> str:

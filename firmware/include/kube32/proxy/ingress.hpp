@@ -8,8 +8,9 @@ namespace kube32::proxy {
 struct Backend {
     std::string space;
     std::string service;
-    uint16_t port = 0;   // 0: the Service has no such port
-    std::string streams; // the annotation of the Ingress, if that has the path
+    uint16_t port = 0;       // 0: the Service has no such port
+    std::string streams;     // the annotation of the Ingress, if that has the path
+    bool names_host = false; // the rule is not for any host
 };
 
 // Nothing if no rule fits the Host header and the path. Exact hosts come before wildcards, and those before

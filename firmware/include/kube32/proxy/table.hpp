@@ -26,8 +26,9 @@ struct ServicePort {
     bool waits = false;     // one of the pods is frozen or moves
     bool is_sticky = false; // a client's requests all go to the same pod, while there is that pod
     std::vector<Endpoint> endpoints;
-    bool is_device = false; // the Service selects the drivers of Devices
-    std::string streams;    // the annotation kube32.io/event-stream
+    bool is_device = false;  // the Service selects the drivers of Devices
+    std::string streams;     // the annotation kube32.io/event-stream
+    bool names_host = false; // the Ingress rule that has led here is not for any host
 
     bool is_pod() const { return port == 0; }
 };

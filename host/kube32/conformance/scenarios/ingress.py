@@ -11,6 +11,8 @@ from kube32.conformance.scenario import scenario
 from kube32.conformance.session import Session
 from kube32.model.objects import Obj
 
+_COMMAND = b'{"action":"absent"}'
+
 
 async def _backend(s: Session, name: str, status: int = 200, **options: Any) -> agent.Agent:
     """An agent that responds with this status, and its Service."""
@@ -234,12 +236,13 @@ async def node_ports(s: Session) -> None:
 @scenario("Device", "Ingress", on_node=True, pods=1, may_skip=True)
 async def cross_site_commands(s: Session) -> None:
     """A web page of another site can read a Device, but not operate it."""
-    node, host = await listeners.ingress(s), f"chip.{s.namespace}"
+    chip = s.namespace  # its name is also a path, which no other Ingress may have
+    node, host = await listeners.ingress(s), f"{chip}.{s.namespace}"
     await s.create(
-        "Device", "chip", spec={"driver": "chip-temp", "nodeSelector": {"kubernetes.io/hostname": s.nodes[0]}}
+        "Device", chip, spec={"driver": "chip-temp", "nodeSelector": {"kubernetes.io/hostname": s.nodes[0]}}
     )
     await _backend(s, "web")
-    await _expose(s, "chip", "web")
+    await _expose(s, chip, "web")
     await node.until(200, "/", host)
     foreign = "Origin: http://other.example\r\n"
     for method, headers, is_refused in (
@@ -251,7 +254,36 @@ async def cross_site_commands(s: Session) -> None:
         ("POST", "", False),
         ("GET", foreign, False),
     ):
-        response = await node.ask("/", host, method, headers, b'{"action":"absent"}' * (method == "POST"))
+        response = await node.ask("/", host, method, headers, _COMMAND * (method == "POST"))
         s.expect(f"{method} with {headers!r} is refused", response.code == 403, is_refused)
         s.observe(f"{method} with {headers!r}", response.body if is_refused else response.code)
     s.expect("another Service", (await node.ask("/", f"web.{s.namespace}", "POST", foreign)).code, 200)
+    await _rebound_commands(s, node, chip)
+
+
+async def _rebound_commands(s: Session, node: Listener, chip: str) -> None:
+    """Through DNS rebinding, a page reaches a NodePort, or a rule for any host, under the name of its own site."""
+    path = f"/{chip}"
+    await s.create("Ingress", "any-host", spec={"rules": [_rule("", (path, "Prefix", _to(chip)))]})
+    selector = (await s.get("Service", chip))["spec"]["selector"]
+    spec = {"type": "NodePort", "selector": selector, "ports": [{"port": 80}]}
+    service = await s.create("Service", "chip-port", spec=spec)
+    node_port = Listener(s, node.host, service["spec"]["ports"][0]["nodePort"])
+    for label, listener in (("Ingress", node), ("NodePort", node_port)):
+        await listener.until(200, path, "other.example")
+        for host, is_refused in (
+            ("other.example:8080", True),
+            ("devkit.local.example", True),
+            ("10.0.0.1.example", True),
+            ("1.0.0.10.in-addr.arpa", True),
+            ("Devkit.LOCAL:8080", False),
+            ("devkit.home.arpa", False),
+            ("devkit", False),
+            ("10.0.0.1:8080", False),
+            ("[::ffff:10.0.0.1]:8080", False),
+        ):
+            response = await listener.ask(path, host, "POST", f"Origin: http://{host}\r\n", _COMMAND)
+            s.expect(f"{label}: a page at {host} is refused", response.code == 403, is_refused)
+            s.observe(f"{label}: a page at {host}", response.body if is_refused else response.code)
+        response = await listener.ask(path, "other.example", "POST", "", _COMMAND)
+        s.expect(f"{label}: a script is refused", response.code == 403, False)
