@@ -259,9 +259,7 @@ async::Task<bool> Run::freeze(Holder holder, uint64_t timeout_ms) {
     if (!is_frozen()) {
         co_await async::wait_for(loop_, rest_, timeout_ms);
     }
-    // No snapshot can be taken during a call, so a save also ends a response that the call still streams.
-    const bool is_responding = served_ && served_->status != 0;
-    if (!is_frozen() && (holder == move || is_responding) && end_streams()) {
+    if (!is_frozen() && holder == move && end_streams()) {
         co_await async::wait_for(loop_, rest_, timeout_ms);
     }
     const bool holds_now = is_frozen() && !ended_ && !has_lost_memory_;

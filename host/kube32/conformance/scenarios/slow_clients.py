@@ -15,17 +15,13 @@ from kube32.conformance.session import Session
 _PACED, _FLOOD = "PUT", "DELETE"
 
 
-async def _start_pod(s: Session) -> None:
-    await listeners.ingress(s)  # skips the scenario if there is none
+@asynccontextmanager
+async def _open_stream(s: Session, method: str) -> AsyncIterator[asyncio.StreamReader]:
+    """Starts the pod, and reads the beginning of an endless response."""
+    node, host = await listeners.ingress(s), f"streamer.{s.namespace}"
     await pods.run_pod(s, "streamer", module="streamer")
     await s.create("Service", "streamer", spec={"selector": {"app": "streamer"}, "ports": [{"port": 80}]})
     await _expose(s, "streamer")
-
-
-@asynccontextmanager
-async def _open_stream(s: Session, method: str) -> AsyncIterator[asyncio.StreamReader]:
-    """Reads the beginning of an endless response."""
-    node, host = await listeners.ingress(s), f"streamer.{s.namespace}"
     await node.until(200, "/", host)
     async with node.sending(node.request("/", host, method)) as reader:
         await asyncio.wait_for(reader.readuntil(b"first part"), s.settings.timeout_s)
@@ -40,20 +36,19 @@ async def _last_write(s: Session, query: str) -> int:
 
 @scenario("Ingress", "Service", on_node=True, pods=1, may_skip=True)
 async def endless_stream(s: Session) -> None:
-    """A checkpoint and the freeze of a migration both end the stream, visibly for the client."""
-    await _start_pod(s)
-    for leave in ("running", "frozen"):
-        async with _open_stream(s, _PACED) as reader:
-            last_write = await _last_write(s, f"?leave={leave}&timeoutMs=2000")
-            s.expect(f"the last write, with leave={leave}", last_write, Errors.IO)
-            s.expect(f"the stream, with leave={leave}", await _fate(reader, s.settings.timeout_s), "cut off")
+    """A checkpoint leaves the stream open. The freeze of a migration ends it, visibly for the client."""
+    async with _open_stream(s, _PACED) as reader:
+        refused = await s.send("POST", pods.kubelet_path(s, "checkpoint", "streamer") + "?timeoutMs=100")
+        s.expect("status of a checkpoint", refused.code, 504)
+        s.expect("the stream after a checkpoint", await _fate(reader, 0.2), "open")
+        s.expect("the last write", await _last_write(s, "?leave=frozen&timeoutMs=2000"), Errors.IO)
+        s.expect("the stream after a freeze", await _fate(reader, s.settings.timeout_s), "cut off")
     await s.call("POST", pods.kubelet_path(s, "thaw", "streamer"))
 
 
 @scenario("Ingress", "Service", on_node=True, pods=1, may_skip=True)
 async def client_stops_reading(s: Session) -> None:
     """The pod is released long before the connection's own limit, although no migration asks for it."""
-    await _start_pod(s)
     async with _open_stream(s, _FLOOD) as reader:
         timeout_ms = s.side.limits.stream_write_stall_ms - 1000
         s.expect("the last write", await _last_write(s, f"?timeoutMs={timeout_ms}"), Errors.IO)

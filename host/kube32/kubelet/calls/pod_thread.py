@@ -276,12 +276,6 @@ class PodThread:
         if self._socket_requests:
             self._socket_requests.end_accepted()
 
-    @property
-    def is_responding(self) -> bool:
-        """Whether the running call streams a response."""
-        call = self._served
-        return call is not None and call.is_streaming
-
     def close_stream(self) -> bool:
         """Ends the pod's HTTP streams, and the response that the running call streams. Returns whether there is any."""
         has_any = self._open_calls.end_streams()

@@ -162,8 +162,8 @@ class Freezer:
             await self._wait_for_responses(thread, frozen, holder, timeout_ms)
         if not frozen.done():
             await asyncio.wait([frozen], timeout=timeout_ms / 1000)
-        # The stream's client may be all that keeps the call from returning, which a save needs too.
-        if not frozen.done() and (holder == MOVE or thread.is_responding) and thread.close_stream():
+        # The stream's client may be all that keeps the call from returning.
+        if not frozen.done() and holder == MOVE and thread.close_stream():
             await asyncio.wait([frozen], timeout=timeout_ms / 1000)
         if not _took_effect(thread, frozen, timeout_ms):
             raise NotMovable([text.blockers.restarted()])
