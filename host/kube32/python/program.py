@@ -206,6 +206,8 @@ def _read(file: Path, boot: Path | None, settings: Settings, errors: Errors) -> 
     library = packing_library.modules_for(references, without)
     if "kube32/__init__.py" in library:
         warnings += _misuses_of_kube32(trees)
+    if "kube32/_async_routes.py" in library and "asyncio/__init__.py" not in library:
+        errors.report(mistakes.async_route_without_loop(trees))
     heap_bytes = memory.other_heap_bytes(references, trees.values(), without=without)
     replacements = features.compiled(replaced)
     heap_bytes += memory.code_heap_bytes(replacements.values())

@@ -145,6 +145,7 @@ def test_a_failed_build_does_not_hide_the_other_mistakes(tmp_path):
 )
 def test_a_refused_call_does_not_hide_the_rest_of_the_program(tmp_path, setting, mark):
     main = [
+        "import asyncio",
         "from kube32 import env, route, stream",
         "open('settings.json')  # error: files: [settings.json]",
         "print(env('LOG_TOKN'))  # warning: did you mean 'LOG_TOKEN'",

@@ -101,7 +101,7 @@ def test_only_imported_modules_are_deployed(project):
         ("open('bad.py')", "main.py:1: only the project's Python files are deployed"),
         (
             "from kube32 import route\n@route('/')\nasync def f(r): pass",
-            "main.py:3: a function for kube32.route cannot",
+            "main.py:3: an async route needs asyncio.run()",
         ),
         ("from kube32 import driver\ndriver.i2c()", "name the file as a driver in devices.yaml"),
         (f"x = {os.urandom(400_000)!r}", "and the limit is 524288; its largest module is main.py"),

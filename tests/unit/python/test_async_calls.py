@@ -181,7 +181,7 @@ def test_an_async_route_ends_in_each_way(read):
 
 
 def test_an_async_route_needs_the_loop(read):
-    pod = start(read("@kube32.route('/')\nasync def page(request): pass", head="import kube32\n"))
+    pod = start(read("@kube32.route('/')\nasync def page(request): pass", head="import asyncio, kube32\n"))
     assert pod.request("GET /")[0] == 500 and "needs asyncio.run()" in pod.log[-1]
 
 

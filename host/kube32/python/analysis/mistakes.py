@@ -2,14 +2,14 @@
 
 import ast
 import difflib
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from pathlib import Path
 
 from kube32.console.errors import UserError
 from kube32.console.findings import Finding, Place
 from kube32.python.analysis.certainty import failure
-from kube32.python.analysis.streams import _own_nodes
+from kube32.python.analysis.streams import own_nodes
 from kube32.python.packing import library
 
 _REQUESTS = ("request", "get", "head", "post", "put", "patch", "delete")
@@ -96,10 +96,21 @@ def routes_without_request(file: Path, tree: ast.Module) -> Iterator[Finding]:
                     yield failure(Place(file, node.lineno), f"each request will fail: write {header}")
 
 
+def async_route_without_loop(trees: Mapping[Path, ast.Module]) -> UserError:
+    """The error for a program that has an async route, and does not import asyncio."""
+    place = next(
+        Place(file, node.lineno)
+        for file, tree in trees.items()
+        for node in ast.walk(tree)
+        if isinstance(node, ast.AsyncFunctionDef) and node.decorator_list
+    )
+    return place.error("an async route needs asyncio.run() in the main program", 1)
+
+
 def calls_that_hold_tasks(file: Path, tree: ast.Module) -> Iterator[Finding]:
     """A note for the first call of `requests` in the body of a coroutine."""
     coroutines = (node for node in ast.walk(tree) if isinstance(node, ast.AsyncFunctionDef))
-    for node in (node for coroutine in coroutines for node in _own_nodes(coroutine.body)):
+    for node in (node for coroutine in coroutines for node in own_nodes(coroutine.body)):
         match node:
             case ast.Call(ast.Attribute(ast.Name("requests" | "urequests"), name)) if name in _REQUESTS:
                 yield Place(file, node.lineno).note(

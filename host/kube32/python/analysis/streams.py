@@ -51,7 +51,7 @@ def endless_routes(file: Path, tree: ast.Module) -> Iterator[Finding]:
     """A finding for each route that is, or returns, a generator of this file that cannot end."""
     for node in ast.walk(tree):
         if isinstance(node, ast.FunctionDef) and any(map(_is_route, node.decorator_list)):
-            own = list(_own_nodes(node.body))
+            own = list(own_nodes(node.body))
             functions = {each.name: each for each in (*tree.body, *own) if isinstance(each, ast.FunctionDef)}
             names = [_called_for_body(each.value) for each in own if isinstance(each, ast.Return)]
             if any(map(_never_ends, [node, *(functions[name] for name in names if name in functions)])):
@@ -82,7 +82,7 @@ def _called_for_body(result: ast.expr | None) -> str:
     return ""
 
 
-def _own_nodes(body: list[ast.stmt], skipped: tuple[type, ...] = ()) -> Iterator[ast.AST]:
+def own_nodes(body: list[ast.stmt], skipped: tuple[type, ...] = ()) -> Iterator[ast.AST]:
     """Without what is inside a nested function or class, or inside a node of the `skipped` types."""
     pending: list[ast.AST] = list(body)
     while pending:
@@ -93,12 +93,9 @@ def _own_nodes(body: list[ast.stmt], skipped: tuple[type, ...] = ()) -> Iterator
 
 def _never_ends(function: ast.FunctionDef) -> bool:
     """Whether it yields in a loop that nothing leaves. An exception may leave a loop inside a `try`."""
-    own = list(_own_nodes(function.body))
+    own = list(own_nodes(function.body))
     guarded = {
-        inner
-        for each in own
-        if isinstance(each, ast.Try) and each.handlers
-        for inner in _own_nodes(each.body)
+        inner for each in own if isinstance(each, ast.Try) and each.handlers for inner in own_nodes(each.body)
     }
     return any(_yields_forever(node) for node in own if node not in guarded)
 
@@ -106,8 +103,8 @@ def _never_ends(function: ast.FunctionDef) -> bool:
 def _yields_forever(node: ast.AST) -> bool:
     match node:
         case ast.While(ast.Constant(value), body) if value:
-            inside = list(_own_nodes(body))
-            breaks = any(isinstance(each, ast.Break) for each in _own_nodes(body, (ast.For, ast.While)))
+            inside = list(own_nodes(body))
+            breaks = any(isinstance(each, ast.Break) for each in own_nodes(body, (ast.For, ast.While)))
             leaves = breaks or any(isinstance(each, ast.Return | ast.Raise) for each in inside)
             return not leaves and any(isinstance(each, ast.Yield | ast.YieldFrom) for each in inside)
     return False
