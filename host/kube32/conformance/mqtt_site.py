@@ -139,13 +139,17 @@ class Site:
         }
         await pods.run_pod(self.s, name, annotations, module="events", memory="64Ki")
 
-    async def post(self, pod: str, topic: str, payload: str) -> None:
-        """A node refuses the message until its route table shows the broker, which can be after `connect`."""
+    async def offer(self, pod: str, topic: str, payload: str) -> int:
+        """Has a pod publish once, and returns the status of its response."""
         path = self.s.path("Pod", pod, f"proxy/publish?topic=mqtt.{topic}")
+        return (await self.s.send("POST", path, payload.encode(), OCTETS)).code
+
+    async def post(self, pod: str, topic: str, payload: str, status: int = 200) -> None:
+        """Repeats `offer` until it gives `status`, because a node learns of the broker's state from its route table."""
         await self.s.until(
-            f"pod {pod} to publish on {topic}",
-            lambda: self.s.send("POST", path, payload.encode(), OCTETS),
-            lambda response: response.code == 200,
+            f"status {status} for pod {pod}'s message on {topic}",
+            lambda: self.offer(pod, topic, payload),
+            lambda code: code == status,
         )
 
     async def heard(self, pod: str, last: str = "") -> Obj:

@@ -240,14 +240,14 @@ async def broker_stops_reading(site: Site) -> None:
     lease = resource_of("Lease").object_path(NAMES.lease_namespace, s.nodes[0])
     await site.pod("talker", publish="talk")
     await site.connect(keepalive="2")
+    await site.post("talker", "talk", "first")
     site.broker.send_signal(processes.PAUSE)
     try:
         renewed = (await s.call("GET", lease))["spec"]["renewTime"]
         for _ in range(10):
-            await site.post("talker", "talk", "x" * 1000)
+            await site.offer("talker", "talk", "x" * 1000)
         await site.problem("lastError", "Timeout")
-        await site.post("talker", "talk", "lost")
-        await site.problem("lastWarning", "QueueFull")
+        await site.post("talker", "talk", "refused", status=503)
         await s.until(
             "a renewed Lease", lambda: s.call("GET", lease), lambda now: now["spec"]["renewTime"] != renewed
         )
