@@ -1,6 +1,7 @@
 // The chip's reset reasons, SNTP start and memmove, with stand-ins for the ESP-IDF functions that they call.
 #include "platform/esp32s3/idf/idf.h"
 #include "platform/esp32s3/network.hpp"
+#include "platform/esp32s3/poll.hpp"
 #include "platform/esp32s3/reset.hpp"
 
 #include <doctest/doctest.h>
@@ -17,6 +18,8 @@ esp_reset_reason_t reset_reason;
 esp_app_desc_t description;
 esp_event_handler_t ip_handler;
 int time_requests;
+esp_sntp_config_t time_settings;
+int clock_interrupts;
 size_t bytes_moved_singly;
 
 node::Reset boot(uint8_t image, esp_reset_reason_t reason) {
@@ -26,6 +29,11 @@ node::Reset boot(uint8_t image, esp_reset_reason_t reason) {
 }
 
 } // namespace
+
+bool board::interrupt_loop(interrupts::Cause cause) {
+    clock_interrupts += cause == interrupts::clock;
+    return false;
+}
 
 extern "C" {
 
@@ -48,6 +56,7 @@ esp_err_t esp_netif_sntp_start() {
     return ESP_OK;
 }
 esp_err_t esp_netif_sntp_init(const esp_sntp_config_t *config) {
+    time_settings = *config;
     return config->start ? esp_netif_sntp_start() : ESP_OK;
 }
 esp_err_t esp_netif_init() {
@@ -91,6 +100,8 @@ TEST_CASE("the time is requested when an address arrives, and not before") {
         }
     }
     CHECK(time_requests == 2);
+    time_settings.sync_cb(nullptr);
+    CHECK(clock_interrupts == 1); // idle pods learn that the clock is set
 }
 
 TEST_CASE("memmove is right for every overlap, and uses the byte loop only for close ranges") {
