@@ -20,6 +20,9 @@ _USES_THREAD = const(0)
 
 _last = 0  # a snapshot has it, so no id is used again after a restore
 
+if not _k32.getenv("K32_HTTP_OPEN"):
+    import _whole_call  # noqa: F401 (an import takes a file handle, and later none may be free)
+
 
 def _checked(value: int) -> int:
     if value < 0:
