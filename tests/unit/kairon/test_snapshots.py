@@ -58,6 +58,7 @@ async def test_the_guest_stands_still_while_its_volumes_are_saved(world: World) 
 async def test_no_disk_is_copied_while_a_guest_without_an_agent_can_write_to_it(world: World) -> None:
     await with_disk(world)
     await world.change("db", powerState="Halted")
+    await world.reach("db", "Halted")
     await world.machine("mute", image=None, volumes=DISK)
     await world.reach("mute", "Running")
     with pytest.raises(CtlError, match="pause or halt it"):
