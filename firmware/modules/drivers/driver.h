@@ -1,4 +1,4 @@
-// What all Device drivers share: settings, the HTTP API and events (docs/guide/own-driver.md).
+// What all Device drivers share: settings, the HTTP API and events (docs/guide/devices.md).
 #ifndef DRIVER_H
 #define DRIVER_H
 

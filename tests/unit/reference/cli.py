@@ -114,7 +114,8 @@ def blocks() -> Iterator[str]:
     yield " · ".join(f"[{name}](#{name})" for name in (*PROGRAMS, "k32node"))
     yield (
         "Every command accepts `--help`. `kubectl kairon` is an alias of `kaironctl`. "
-        "Common options are described under their program. A command without a usage line has no arguments of its own."
+        "Common options are described under their program. A command without a usage line has no arguments of its own. "
+        "The [environment variables](#environment-variables) are at the end."
     )
     described: dict[Row, str] = {}
     for name, target in PROGRAMS.items():

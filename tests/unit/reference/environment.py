@@ -1,4 +1,4 @@
-"""Generates docs/reference/environment.md from the click options and the variables that the sources read."""
+"""Generates the end of docs/reference/cli.md from the click options and the variables that the sources read."""
 
 import re
 from collections.abc import Iterator
@@ -82,15 +82,15 @@ def _option_rows() -> Iterator[tuple[str, str, str]]:
 
 
 def blocks() -> Iterator[str]:
-    yield "# Environment variables"
+    yield "## Environment variables"
     yield (
-        "Internal variables are described in [this page's generator](../../tests/unit/reference/environment.py). "
+        "Internal variables are described in [this section's generator](../../tests/unit/reference/environment.py). "
         "For the test suite, use the options of its [campaigns](../internals/testing.md#campaigns)."
     )
-    yield "## Option defaults"
-    yield "An [option on the command line](cli.md) overrides its variable."
+    yield "### Option defaults"
+    yield "An option on the command line overrides its variable."
     yield table(("Variable", "Option", "Commands"), _option_rows())
-    yield "## Other variables"
+    yield "### Other variables"
     rows = (
         (f"`{name}`", text) for name, text in sorted(DESCRIPTIONS.items()) if not text.startswith(INTERNAL)
     )

@@ -10,9 +10,8 @@ from tests.unit.reference import cli, drivers, environment, fields
 from tests.unit.reference.markdown import ROOT
 
 PAGES = {
-    "cli": cli.blocks,
+    "cli": lambda: (*cli.blocks(), *environment.blocks()),
     "drivers": drivers.blocks,
-    "environment": environment.blocks,
     "fields": fields.blocks,
 }
 REGENERATE = "KUBE32_WRITE_DOCS=1 python -m pytest tests/unit/reference"
