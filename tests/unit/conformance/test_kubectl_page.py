@@ -16,7 +16,7 @@ GROUPS = {"auth", "create", "rollout", "set"}
 
 
 def shown(command: dict) -> str:
-    return re.sub(r"\{(\w+)\}", lambda m: m[1].upper(), command["run"].replace("{prefix}", ""))
+    return command["run"].replace("{prefix}", "").replace("{manifests}/", "")
 
 
 def subcommand(command: dict) -> str:
@@ -32,15 +32,11 @@ def listed(names) -> str:
     return ", ".join(f"`{name}`" for name in dict.fromkeys(names))
 
 
-def area_row(area: dict) -> str:
-    working = [command for command in area["commands"] if "refused" not in command]
-    flags = (option for command in working for option in options(command))
-    return f"| {area['area']} | {listed(map(subcommand, working))} | {listed(flags)} |"
-
-
 def section() -> str:
     commands = [command for area in AREAS for command in area["commands"]]
-    refused = [command for command in commands if "refused" in command]
+    working = [command for command in commands if "refused" not in command]
+    flags = {option for command in working for option in options(command)}
+    unsupported = [command for command in commands if "why" in command]
     needs = [part["needs"] for part in (*AREAS, *commands) if "needs" in part]
     lines = [
         "## kubectl",
@@ -51,17 +47,15 @@ def section() -> str:
         "",
         "### Commands that work",
         "",
-        "| Area | Subcommands | Tested options |",
-        "|---|---|---|",
-        *map(area_row, AREAS),
+        f"Subcommands: {listed(sorted(map(subcommand, working)))}.",
+        "",
+        f"Tested options: {listed(sorted(flags, key=lambda flag: (flag.lstrip('-').lower(), flag)))}.",
         "",
         "### Commands that fail",
         "",
-        "`NAMESPACE` and `MANIFESTS` stand for the test's namespace and its folder of manifests.",
-        "",
         "| Command | Reason |",
         "|---|---|",
-        *(f"| `{shown(command)}` | {command['why']} |" for command in refused),
+        *(f"| `{shown(command)}` | {command['why']} |" for command in unsupported),
     ]
     return "\n".join(lines) + "\n"
 

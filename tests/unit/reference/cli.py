@@ -10,6 +10,8 @@ from pkgutil import resolve_name
 import click
 from tests.unit.reference.markdown import ROOT, prose, table
 
+from kube32.console.shared_help import board_help
+
 PROGRAMS = {
     "kube32-sim": "kube32.sim.command:app",
     "kube32-cli": "kube32.cli.command:app",
@@ -26,6 +28,8 @@ COMMON_FROM = 3
 """An option that this many subcommands share is described once, under its program."""
 LINKED_FROM = 12
 """Other repeated options get a link to their first command, if they have this many words together."""
+BOARD = board_help("")
+"""Ends the help of every option that takes a board. The page says it once."""
 Row = tuple[str, str]
 
 
@@ -55,7 +59,7 @@ def _k32node_usage() -> str:
 def _rows(context: click.Context) -> list[Row]:
     records = filter(None, (parameter.get_help_record(context) for parameter in context.command.params))
     # Some defaults are absolute paths in this checkout.
-    return [(name, prose(text.replace(f"{ROOT}/", ""))) for name, text in records if text]
+    return [(name, prose(text.replace(f"{ROOT}/", "").replace(BOARD, ""))) for name, text in records if text]
 
 
 def _table(header: Row, rows: list[Row]) -> str:
@@ -114,7 +118,8 @@ def blocks() -> Iterator[str]:
     yield " · ".join(f"[{name}](#{name})" for name in (*PROGRAMS, "k32node"))
     yield (
         "Every command accepts `--help`. `kubectl kairon` is an alias of `kaironctl`. "
-        "Common options are described under their program. A command without a usage line has no arguments of its own. "
+        "Common options are described under their program. A command without a usage line has no arguments of its own."
+        f"{BOARD} "
         "The [environment variables](#environment-variables) are at the end."
     )
     described: dict[Row, str] = {}

@@ -56,7 +56,7 @@ def _crd_rows(schema: dict[str, Any], prefix: str = "", seen: dict[str, str] | N
             "integer or string" if item.get("x-kubernetes-int-or-string") else item["type"]
         )
         path, text = prefix + key, field.get("description", "")
-        first = seen.setdefault(repr(item["properties"]), path) if "properties" in item else path
+        first = seen.setdefault(repr(list(_crd_rows(item))), path) if "properties" in item else path
         if first != path:
             text += f" Same fields as `{first}`."
         yield _row(path, kind, key in schema.get("required", ()), text, field)

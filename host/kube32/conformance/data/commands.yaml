@@ -1,6 +1,7 @@
-# Everyday kubectl commands, in the order in which they run. Each area is a scenario, and a row of docs/reference/kubernetes.md.
+# Everyday kubectl commands, in the order in which they run. Each area is a scenario. docs/reference/kubernetes.md lists them.
 # Of a command: `says` is a regular expression for the output; `refused` is the same, with a nonzero exit code; `again` repeats
 # the command until it matches; `get` is a path to request through a forwarded port; `edit` is what the editor replaces.
+# `why` explains a refusal that is particular to Kube32, for that page.
 # Of an area: `pods` is the capacity it needs, and `creates` names cluster-scoped objects. `needs` is a kind, subresource or feature.
 # {node} is a worker, {namespace} the namespace, {port} a free port, {manifests} the folder beside this file, and {prefix}
 # the start of this run's module names.
@@ -35,7 +36,7 @@
     - {run: "kubectl describe namespace {namespace}-two", says: "Status: +Active"}
     - {run: "kubectl -n {namespace}-two create configmap inside --from-literal=a=1", says: "created"}
     - {run: "kubectl delete namespace {namespace}-two", says: "deleted"}
-    - {run: "kubectl get namespace {namespace}-two", refused: "NotFound", why: "the namespace was deleted"}
+    - {run: "kubectl get namespace {namespace}-two", refused: "NotFound"}
 
 - area: Pods
   pods: 1
@@ -54,7 +55,7 @@
     - {run: "kubectl get --raw /api/v1/namespaces/{namespace}/pods/echo/proxy/", says: "."}
     - {run: kubectl logs echo, says: ""}
     - {run: kubectl logs echo --tail=5 --timestamps --since=1h, says: ""}
-    - {run: kubectl logs echo --previous, refused: 'previous terminated container "\S+" in pod "echo" not found', why: "the container has not been restarted"}
+    - {run: kubectl logs echo --previous, refused: 'previous terminated container "\S+" in pod "echo" not found'}
     - {run: kubectl top pod echo --containers, says: "POD +NAME +CPU\\(cores\\) +MEMORY\\(bytes\\)", again: true}
     - {run: kubectl label pod echo tier=demo, says: "labeled"}
     - {run: kubectl annotate pod echo example.com/note=hello, says: "annotated"}
@@ -130,9 +131,9 @@
     - {run: "kubectl apply -f {manifests}/config.yaml", says: "created"}
     - {run: "kubectl diff -f {manifests}/config.yaml", says: "^$"}
     - {run: "kubectl apply -f {manifests}/config.yaml", says: "unchanged"}
-    - {run: "kubectl apply -f {manifests}/broken.yaml", refused: "unknown field \"spec.containers\\[0\\].imagee\"", why: "strict validation, kubectl's default, rejects unknown fields"}
+    - {run: "kubectl apply -f {manifests}/broken.yaml", refused: "unknown field \"spec.containers\\[0\\].imagee\""}
     - {run: "kubectl apply --server-side -f {manifests}/applied.yaml", needs: server-side-apply, says: "serverside-applied"}
-    - {run: "kubectl apply --server-side --field-manager=other -f {manifests}/applied-other.yaml", needs: server-side-apply, refused: "conflict with \"kubectl\"", why: "another manager owns the field"}
+    - {run: "kubectl apply --server-side --field-manager=other -f {manifests}/applied-other.yaml", needs: server-side-apply, refused: "conflict with \"kubectl\""}
     - {run: "kubectl apply --server-side --field-manager=other --force-conflicts -f {manifests}/applied-other.yaml", needs: server-side-apply, says: "serverside-applied"}
     - {run: "kubectl replace -f {manifests}/config.yaml", says: "replaced"}
     - {run: 'kubectl patch configmap file --type=json -p ''[{"op":"add","path":"/data/more","value":"1"}]''', says: "patched"}
@@ -172,9 +173,9 @@
     - {run: kubectl create serviceaccount robot, says: "created"}
     - {run: "kubectl create rolebinding robot --role=reader --serviceaccount={namespace}:robot", says: "created"}
     - {run: "kubectl auth can-i list pods --as=system:serviceaccount:{namespace}:robot", says: "^yes"}
-    - {run: "kubectl auth can-i list secrets --as=system:serviceaccount:{namespace}:robot", refused: "^no", why: "RBAC denies it"}
+    - {run: "kubectl auth can-i list secrets --as=system:serviceaccount:{namespace}:robot", refused: "^no"}
     - {run: "kubectl get pods --as=system:serviceaccount:{namespace}:robot", says: ""}
-    - {run: "kubectl get secrets --as=system:serviceaccount:{namespace}:robot", refused: "secrets is forbidden", why: "RBAC denies it"}
+    - {run: "kubectl get secrets --as=system:serviceaccount:{namespace}:robot", refused: "secrets is forbidden"}
     - {run: kubectl create token robot, says: "^ey"}
     - {run: kubectl describe rolebinding robot, says: "reader"}
 
@@ -189,6 +190,6 @@
     - {run: kubectl get ct -o yaml, says: "image: my-awesome-cron-image"}
     - {run: kubectl explain crontab.spec, says: "cronSpec"}
     - {run: kubectl scale crontab my-new-cron-object --replicas=5, says: "scaled"}
-    - {run: 'kubectl patch crontab my-new-cron-object --type=merge -p ''{"spec":{"replicas":"many"}}''', refused: "spec.replicas", why: "the CRD schema requires a number"}
+    - {run: 'kubectl patch crontab my-new-cron-object --type=merge -p ''{"spec":{"replicas":"many"}}''', refused: "spec.replicas"}
     - {run: kubectl delete crontab my-new-cron-object, says: "deleted"}
     - {run: kubectl delete crd crontabs.stable.example.com, says: "deleted"}
