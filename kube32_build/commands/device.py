@@ -40,6 +40,9 @@ psram_option = click.option(
 erase_option = click.option(
     "--erase", is_flag=True, help="Erase the whole flash first, including settings, objects and files."
 )
+force_option = click.option(
+    "--force", is_flag=True, help="Reset the board even if it runs pods, which lose their memory."
+)
 sha256_option = click.option(
     "--sha256",
     default="",
@@ -125,6 +128,7 @@ def needing_extra() -> Iterator[None]:
 )
 @sha256_option
 @erase_option
+@force_option
 @click.option("--dry-run", is_flag=True, help="Identify the board and print the plan without writing.")
 @click.option(
     "--wait",
@@ -148,13 +152,14 @@ def flash(
     ignore_psram: bool,
     sha256: str = "",
     signing_key: SigningKey | None = None,
+    force: bool = False,
 ) -> None:
     """Flash a board, verify the image and wait for it to boot.
 
     Settings, objects and files are preserved. If a new partition table would lose objects or files, --erase is
     required. BOARD defaults to the board that IMAGE was built for.
     """
-    from kube32_build.device import flashing
+    from kube32_build.device import flashing, identity
     from kube32_build.device.screen import Terminal
 
     screen = Terminal()
@@ -167,6 +172,10 @@ def flash(
     found = firmware.signed(found or firmware.read(last_build(board, signing_key)), signing_key)
     if warning := firmware.check_for(board, found, known):
         screen.say(warning)
+    if not (force or erase):
+        port = identity.without_pods(
+            port, "kube32-build update {node} keeps it. To flash anyway, add --force"
+        )
     result = flashing.flash(board, found, port, wishes, screen, known)
     if as_json:
         print(json.dumps(asdict(result)))
@@ -414,18 +423,23 @@ def journal() -> None:
 
 @journal.command()
 @click.argument("file", type=_PATH, metavar="FILE")
+@force_option
 @with_port
-def pull(file: Path, port: Any) -> None:
+def pull(file: Path, force: bool, port: Any) -> None:
     """Copy the board's journal to FILE.
 
     It may contain Secrets, so the file is readable only by its owner.
     """
-    from kube32_build.device import journals
+    from kube32_build.device import identity, journals
     from kube32_build.device.loader import connected
     from kube32_build.device.screen import Terminal
 
     if file.exists():
         raise UserError(f"{file} already exists; choose another file")
+    if not force:
+        port = identity.without_pods(
+            port, "kube32-cli backup create needs no reset. To reset it anyway, add --force"
+        )
     screen = Terminal()
     with connected(port) as loader:
         try:
@@ -441,11 +455,11 @@ def pull(file: Path, port: Any) -> None:
 
 @journal.command()
 @click.argument("file", type=_PATH, metavar="FILE")
-@click.option("--force", is_flag=True, help="Overwrite a newer journal on the board.")
+@click.option("--force", is_flag=True, help="Reset a board that runs pods, and overwrite a newer journal.")
 @with_port
 def push(file: Path, force: bool, port: Any) -> None:
     """Write FILE to the board's journal partition."""
-    from kube32_build.device import journals
+    from kube32_build.device import identity, journals
     from kube32_build.device.loader import connected
     from kube32_build.device.screen import Terminal
 
@@ -455,6 +469,8 @@ def push(file: Path, force: bool, port: Any) -> None:
         raise UserError(f"{file}: {error}") from None
     except OSError as error:
         raise UserError(f"{file}: cannot be read: {error.strerror}") from None
+    if not force:
+        port = identity.without_pods(port, "To replace its journal anyway, add --force")
     screen = Terminal()
     with connected(port) as loader:
         try:

@@ -26,6 +26,8 @@ from kube32_build.link import control, lookup
 
 RETURN_S = 5.0
 """How long a port that has vanished is waited for."""
+SILENCE_S = 5.0
+"""How long a board must be silent to count as one without pods."""
 _POLL_S = 0.1
 _ASKS = 4  # within one timeout
 # In timeouts. A board whose link was killed keeps the link's baud rate until its session times out.
@@ -166,7 +168,7 @@ def inspect(port: Port, timeout_s: float, *, direct: bool = False) -> tuple[Port
     if console.shows_kube32:
         raise UserError(
             f"the board at {console.port.path} runs Kube32, but gave no complete STATUS, so it may run pods. "
-            "Check the cable and run this again, or discard its pods' state with kube32-build flash BOARD",
+            "Check the cable and run this again, or discard its pods' memory with kube32-build flash BOARD --force",
             Exit.BOARD,
         )
     if console.is_shared:  # the link passes on only lines of text
@@ -191,6 +193,28 @@ def _await_status(console: Connection, timeout_s: float) -> dict[str, str] | Non
         if console.diagnosis.is_looping or quiet_asks >= _ASKS or time.monotonic() - began >= limit_s:
             return None
         time.sleep(timeout_s / 10)
+
+
+def has_joined(status: dict[str, str]) -> bool:
+    """Whether the board's kubelet runs."""
+    return {"node", "version", "tls"} <= status.keys()  # only a running kubelet reports "tls"
+
+
+def has_pods(status: dict[str, str]) -> bool:
+    """Whether a reset would lose pod state."""
+    return has_joined(status) and status.get("pods", "0") != "0"
+
+
+def without_pods(port: Port, remedy: str) -> Port:
+    """The port of a board that a reset does not harm. Raises UserError with `remedy`, which may name {node}."""
+    port, status = inspect(port, SILENCE_S)
+    if has_pods(status):
+        node, count = status["node"], status["pods"]
+        pods = "a pod" if count == "1" else f"{count} pods"
+        raise UserError(
+            f"{node} runs {pods}, whose memory a reset would discard. {remedy.format(node=node)}", Exit.BOARD
+        )
+    return port
 
 
 def check_before_reset(meant: Port, found: Port, timeout_s: float) -> None:

@@ -12,6 +12,7 @@ from kube32_build.compile import esp
 from kube32_build.device import firmware, flashing, identity, matching, provisioning, stored_data
 from kube32_build.device.errors import Exit
 from kube32_build.device.firmware import given_image
+from kube32_build.device.identity import has_pods
 from kube32_build.device.loader import Facts, Loader, connected
 from kube32_build.device.ports import Port
 from kube32_build.device.settings import wifi_password
@@ -233,13 +234,3 @@ class BoardSetup(ABC):
         self._screen.say(f"{text}...")
         with self._screen.progress("", 0):
             yield
-
-
-def has_joined(status: dict[str, str]) -> bool:
-    """Whether the board's kubelet runs."""
-    return {"node", "version", "tls"} <= status.keys()  # only a running kubelet reports "tls"
-
-
-def has_pods(status: dict[str, str]) -> bool:
-    """Whether a reset would lose pod state."""
-    return has_joined(status) and status.get("pods", "0") != "0"

@@ -11,8 +11,9 @@ from kube32.console.errors import UserError
 from kube32.formats.firmware_image import is_older
 from kube32_build.device import kubeconfig, provisioning
 from kube32_build.device.errors import Exit
+from kube32_build.device.identity import has_pods
 from kube32_build.device.settings import PLAIN_PORT
-from kube32_build.setup.board import BoardSetup, has_pods
+from kube32_build.setup.board import BoardSetup
 
 
 class ControlPlaneSetup(BoardSetup):

@@ -11,10 +11,11 @@ from kube32.formats.firmware_image import is_older
 from kube32.model.names import is_dns_subdomain
 from kube32_build.device import flashing, provisioning
 from kube32_build.device.errors import Exit
+from kube32_build.device.identity import has_joined, has_pods
 from kube32_build.device.ports import Port
 from kube32_build.link.provisioning import is_linked
 from kube32_build.setup import questions
-from kube32_build.setup.board import BoardSetup, Options, has_joined, has_pods
+from kube32_build.setup.board import BoardSetup, Options
 from kube32_build.setup.cluster import Change, CurrentCluster
 
 _POLL_S = 0.5

@@ -221,7 +221,9 @@ def test_a_control_plane_and_a_second_board_need_only_their_cables(desk, bystand
     assert b"K32_CMD:NAME:stolen" not in plane.received and desk.ask(plane, "STATUS")["node"] == "plane"
 
     # flash borrows the port.
-    flashed = json.loads(desk.build(plane, "flash", "devkit", "--from", str(desk.image), "--json"))
+    flash = ("flash", "devkit", "--from", str(desk.image), "--json")
+    assert "plane runs a pod" in desk.build(plane, *flash, code=4)
+    flashed = json.loads(desk.build(plane, *flash, "--force"))
     assert flashed["node"]["node"] == "plane"
     assert desk.count() == 5
     assert token not in Path(desk.link(plane)["log"]).read_text()
@@ -255,7 +257,7 @@ def test_a_link_of_070_keeps_working_before_and_after_its_process_restarts(desk)
     desk.deploy_counter("tiny")
     assert (desk.link(board)["state"], desk.link(board)["node"]) == ("up", "")
     assert "Node tiny is Ready" in desk.build(board, "setup", "--usb", "--control-plane")
-    flashed = json.loads(desk.build(board, "flash", "devkit", "--from", str(desk.image), "--json"))
+    flashed = json.loads(desk.build(board, "flash", "devkit", "--from", str(desk.image), "--json", "--force"))
     assert flashed["node"]["node"] == "tiny"
     desk.count()
 

@@ -86,6 +86,9 @@ def usb(monkeypatch: pytest.MonkeyPatch) -> Iterator[Usb]:
     """The USB ports of this computer, without what really is there."""
     made = Usb()
     monkeypatch.setattr("kube32_build.device.identity.RETURN_S", 0.2)
+    monkeypatch.setattr(
+        "kube32_build.device.identity.SILENCE_S", 0
+    )  # test_real_ports.py has boards with pods
     monkeypatch.setattr("kube32_build.compile.esp._unreachable", lambda address: None)  # for doctor and setup
     for place in ("serial.tools.list_ports.comports", "esp_pylib.serial_ports._comports"):
         monkeypatch.setattr(place, lambda: made.devices)

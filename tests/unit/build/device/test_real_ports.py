@@ -14,6 +14,7 @@ from tests.support.ports.bus import CH340, CH343, CH343_ON_MACOS, CP2102, OWN_US
 from tests.support.ports.desk import desk_in
 from tests.support.ports.devices import OtherFirmware, Printer
 from tests.unit.build.device import images
+from tests.unit.build.device.test_journal import NEW
 
 from kube32.console.errors import UserError
 from kube32.formats.link_frames import LINK_LIMITS, TYPE, Decoder, Frame
@@ -155,6 +156,27 @@ def test_a_status_that_stays_incomplete_is_an_error_that_names_flash(desk):
     board.cable.to_host = lambda data: re.sub(rb"K32_STATUS:pods.*\n", b"", data)
     ended = desk.set_up(board, PLANE)
     assert (ended.code, board.downloads) == (4, 0) and "kube32-build flash" in ended.err
+
+
+@pytest.mark.parametrize("command", ["flash", "flash --dry-run", "journal pull", "journal push"])
+def test_a_board_that_runs_pods_is_reset_only_with_force(desk, tmp_path, command):
+    board = ready(desk, "tiny", OWN_USB, PLANE, pods=2)
+    file = tmp_path / "journal.img"
+    if command == "journal push":
+        file.write_bytes(NEW)
+    words = [*command.split(), *(["devkit", "--from", desk.image] if "flash" in command else [file])]
+    ended = desk.types(*words)
+    assert (ended.code, board.downloads) == (4, 0)
+    assert "tiny runs 2 pods" in ended.err and "--force" in ended.err
+    assert ("kube32-build update tiny" in ended.err) == ("flash" in command)
+    assert desk.types(*words, "--force").code == 0
+    assert board.downloads == 1
+
+
+def test_erase_also_discards_the_pods(desk):
+    board = ready(desk, "tiny", OWN_USB, PLANE, pods=1)
+    assert desk.types("flash", "devkit", "--from", desk.image, "--erase").code == 0
+    assert board.downloads == 1
 
 
 @pytest.mark.parametrize("garbage", [b"\xfe", b"x"])
