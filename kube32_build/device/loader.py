@@ -151,13 +151,21 @@ class Loader:
         if self._bauds[0] != self._esp.get_baud():
             self._esp.change_baud(self._bauds[0])
         cmds.attach_flash(self._esp)
-        size = flash_size_bytes(cmds.detect_flash_size(self._esp)) or 0
+        size = self._flash_bytes()
         self._esp.flash_set_parameters(size)
         facts = replace(facts, flash_bytes=size, behind_bridge=self._port.vendor not in (None, ESPRESSIF))
         if facts.chip != "esp32s3":
             return facts
         psram = _PSRAM_BYTES.get(self._esp.get_psram_cap())
         return replace(facts, psram_bytes=psram, flash_in_package=self._esp.get_flash_cap() != 0)
+
+    def _flash_bytes(self) -> int:
+        """Commands for registers have no checksum, so a flash chip with an unknown ID is asked again."""
+        for _ in range(_TRIES):
+            if size := cmds.detect_flash_size(self._esp):
+                return int(flash_size_bytes(size))
+            self._esp.flash_id(cache=False)
+        return 0
 
     @property
     def _block(self) -> int:
