@@ -2,7 +2,6 @@
 
 from kube32.console.errors import UserError
 from kube32.contract import NAMES
-from kube32.deploy.inventory import names_in
 from kube32.deploy.plan import Plan
 from kube32.model.needs import config_names
 from kube32.model.objects import (
@@ -15,7 +14,7 @@ from kube32.model.objects import (
     uid_of,
 )
 from kube32.model.projects import is_of_page, owners_of
-from kube32.model.rule_sets import rules_of
+from kube32.model.rule_sets import names_in, rules_of
 from kube32.model.sockets import all_host_ports
 from kube32.operations.objects import short_title
 from kube32.project import manifests, secrets

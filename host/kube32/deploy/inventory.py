@@ -16,7 +16,7 @@ from kube32.model.objects import (
     uid_of,
 )
 from kube32.model.projects import owners_of, project_of
-from kube32.model.rule_sets import LABEL, rules_of
+from kube32.model.rule_sets import LABEL, names_in, rules_of
 from kube32.rules import pod_name
 
 # What a project lists, prunes and removes, besides Pods and Devices.
@@ -106,8 +106,3 @@ async def _if_allowed(
         if error.code not in (HTTPStatus.FORBIDDEN, HTTPStatus.NOT_FOUND):  # a board lacks some kinds
             raise
         return None
-
-
-def names_in(summary: Obj, key: str) -> set[str]:
-    """The "devices" or the "outputs" of the rules with this summary."""
-    return set(filter(None, (summary.get("data") or {}).get(key, "").split(",")))

@@ -11,15 +11,17 @@ from pathlib import Path
 from kube32.client.cluster import Cluster
 from kube32.console.errors import UserError
 from kube32.contract import NAMES
-from kube32.deploy.inventory import Inventory, names_in
+from kube32.deploy.inventory import Inventory
 from kube32.deploy.plan import Options, Plan
 from kube32.model.objects import Obj, annotation, name_of, namespace_of
 from kube32.model.projects import SHARED_WITH, owners_of, project_of
-from kube32.model.rule_sets import SUMMARY_KEY, rules_of
+from kube32.model.rule_sets import SUMMARY_KEY, names_in, rules_of
 from kube32.operations.objects import annotate
-from kube32.project import device_file
+from kube32.project import device_file, rules_name
 from kube32.project.files import DEVICES, RULES
 from kube32.project.ownership import other_owners
+from kube32.project.wanted import Wanted
+from kube32.rules.objects import DEFAULT_NAME, name_in
 
 _FORCE = "or add --force to take it over"
 _ORIGIN = "kube32.io/rules-file"
@@ -78,8 +80,21 @@ def _origin_of(file: Path) -> str:
     return f"{hashlib.sha256(os.fsencode(path)).hexdigest()[:8]} {shown}"
 
 
+def name_for_rules(plan: Plan, wanted: Wanted, file: Path) -> str:
+    """The name of the wanted rules, beside those that the namespace has."""
+    found, text, project = plan.inventory, wanted.rules_text, _project_for(plan, file)
+    if wanted.rules_name or not (project and rules_name.is_unnamed(file, text)):
+        return wanted.rules_name or rules_name.of_running(file, found.summaries.values(), text)
+    is_taken = bool(_recorded_source(found, DEFAULT_NAME, project, file))
+    devices = [*found.devices.values(), *wanted.devices]
+    return rules_name.choose(file, text, project, found.summaries, devices, is_taken)
+
+
 def record_file(plan: Plan, summary: Obj) -> None:
     """Marks rules with their file, unless a project owns them: any clone of that may change them."""
+    if rules_of(summary) != name_in(plan.rules_file, plan.text):
+        project = plan.project or device_file.project_name(plan.rules_file.resolve().parent)
+        annotate(summary, rules_name.DEFAULT_FOR, project)
     if not owners_of(summary):
         annotate(summary, _ORIGIN, _origin_of(plan.rules_file))
 
@@ -96,9 +111,8 @@ def check_rules(plan: Plan, name: str, file: Path, options: Options) -> None:
         )
 
 
-def _other_source(plan: Plan, name: str, file: Path) -> str:
-    """Why the running rules of this name are not an earlier version of the file, or ""."""
-    found, project = plan.inventory, _project_for(plan, file)
+def _recorded_source(found: Inventory, name: str, project: str, file: Path) -> str:
+    """Says which other project or file the rules of this name come from, or is ""."""
     summary = found.summaries.get(name, {})
     origin = annotation(summary, _ORIGIN)
     parts = [summary, *(device for device in found.devices.values() if rules_of(device) == name)]
@@ -106,7 +120,15 @@ def _other_source(plan: Plan, name: str, file: Path) -> str:
         return f"belongs to project {min(others)}"
     if origin and origin != _origin_of(file):
         return f"came from another file, {origin.partition(' ')[2]}"
-    if origin or project_of(summary):
+    return ""
+
+
+def _other_source(plan: Plan, name: str, file: Path) -> str:
+    """Why the running rules of this name are not an earlier version of the file, or ""."""
+    if cause := _recorded_source(plan.inventory, name, _project_for(plan, file), file):
+        return cause
+    summary = plan.inventory.summaries.get(name, {})
+    if annotation(summary, _ORIGIN) or project_of(summary):
         return ""
     # Rules from a manifest or an earlier release have no record, so their outputs decide.
     devices = {step.name for step in plan.steps}

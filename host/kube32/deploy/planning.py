@@ -48,7 +48,6 @@ from kube32.project.files import DEVICES, MANIFEST
 from kube32.project.ownership import claim, label
 from kube32.project.wanted import Wanted
 from kube32.rules import LABEL, Compiled, compile_text, pod_name, read_file
-from kube32.rules.objects import name_in
 
 
 async def make(
@@ -61,7 +60,7 @@ async def make(
 
 async def _make(cluster: Cluster, wanted: Wanted, options: Options) -> Plan:
     """The only planner. It completes the objects of `wanted` in place, and changes nothing in the cluster."""
-    found, rules = await _inventory(cluster, wanted), rules_name(wanted)
+    found = await _inventory(cluster, wanted)
     plan = Plan(
         wanted.project,
         found,
@@ -73,6 +72,7 @@ async def _make(cluster: Cluster, wanted: Wanted, options: Options) -> Plan:
         home=wanted.home,
         renamed_nodes=wanted.renamed_nodes,
     )
+    rules = wanted.rules_name = owners.name_for_rules(plan, wanted, wanted.rules) if wanted.rules else ""
     await workloads.complete(cluster, plan, wanted)
     if wanted.python_programs:
         from kube32.deploy import stored_choices  # slow to import
@@ -218,10 +218,6 @@ async def _schedule_elsewhere(cluster: Cluster, plan: Plan, cause: str) -> bool:
     return True
 
 
-def rules_name(wanted: Wanted) -> str:
-    return name_in(wanted.rules, wanted.rules_text) if wanted.rules else ""
-
-
 def _boards(found: Inventory) -> set[str]:
     return {name for name, node in (found.nodes or {}).items() if annotation(node, NAMES.ann_hardware)}
 
@@ -341,6 +337,7 @@ def compile_rules(plan: Plan, name: str, devices: list[Obj], descriptions: dict[
         plan.node,
         plan.home or fallback,
         renamed_nodes=plan.renamed_nodes,
+        default_name=name,
     )
     for obj in (*compiled.numbers, compiled.summary):
         claim(obj, found.summaries.get(name, {}), plan.project, force=plan.force)

@@ -13,9 +13,10 @@ from kube32.model.objects import (
     labels_of,
     name_of,
 )
+from kube32.operations.rules import compiling
 from kube32.project.wanted import Wanted
 from kube32.rules import LABEL
-from kube32.rules.objects import name_in, read_file
+from kube32.rules.objects import read_file
 
 
 async def apply(
@@ -30,7 +31,7 @@ async def delete(cluster: Cluster, written: str) -> None:
     """`written` is the name of the rules, or their file. Raises UserError, ApiError."""
     name, file = written.removeprefix("rules/"), Path(written)
     if file.is_file():
-        name = name_in(file)
+        name = await compiling.running_name(cluster, file)
     found = {
         kind: (await cluster.client.list(kind, cluster.namespace, label_selector=LABEL)).items
         for kind in ("Pod", "Device", "ConfigMap")

@@ -31,6 +31,7 @@ from kube32.model.objects import (
 )
 from kube32.model.template_hash import template_hash
 from kube32.operations import objects, rollout
+from kube32.operations.rules import compiling
 from kube32.project import manifests
 from kube32.project import program as project_program
 from kube32.project.program import Program
@@ -76,7 +77,8 @@ async def applied(
     cluster = home(cluster, wanted)
     subject = f"project {wanted.project}" if wanted.project else ""
     if wanted.rules and not subject:
-        subject = await lock.subject_of_rules(cluster, planning.rules_name(wanted))
+        name = await compiling.running_name(cluster, wanted.rules, wanted.rules_text)
+        subject = await lock.subject_of_rules(cluster, name)
     async with lock.held(cluster, subject):
         planned = await plan(cluster, wanted, options)
         async with restore.after_failure(cluster, planned):

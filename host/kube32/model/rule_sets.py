@@ -24,3 +24,8 @@ def awaits_restart(pod: Obj) -> bool:
 def rules_of(obj: Obj) -> str:
     """The name of the rules that an object is part of, or ""."""
     return str(labels_of(obj).get(LABEL, ""))
+
+
+def names_in(summary: Obj, key: str) -> set[str]:
+    """The "devices" or the "outputs" of the rules with this summary."""
+    return set(filter(None, (summary.get("data") or {}).get(key, "").split(",")))

@@ -1,10 +1,9 @@
 """Compiles a rules file with the Devices of manifests. The functions raise UserError."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from pathlib import Path
 
 from kube32.console.errors import UserError
-from kube32.model.objects import Obj
 from kube32.project import device_file
 from kube32.rules import Compiled, compile_text, read_file
 
@@ -14,10 +13,6 @@ def read(file: Path) -> str:
     return read_file(file)
 
 
-def compile(text: str, file: Path, devices: list[Obj], descriptions: Mapping[str, Obj]) -> Compiled:
-    return compile_text(text, file, devices, descriptions)
-
-
 def with_manifests(text: str, file: Path, sources: Sequence[Path]) -> Compiled:
     """Needs no cluster. A source is a manifest or a project's devices.yaml."""
     devices = []
@@ -25,4 +20,4 @@ def with_manifests(text: str, file: Path, sources: Sequence[Path]) -> Compiled:
         if not (found := [entry.device for entry in device_file.read(source, is_project=False)]):
             raise UserError("it has no Device", file=source)
         devices += found
-    return compile(text, file, devices, {})
+    return compile_text(text, file, devices, {})

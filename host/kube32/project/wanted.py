@@ -45,6 +45,8 @@ class Wanted:
     secrets_file: str = "secrets.yaml"
     """The file that gives the `secrets`."""
     rules_text: str = ""
+    rules_name: str = ""
+    """That of rules whose file has no `name`, once it has been chosen."""
     renamed_nodes: dict[str, str] = field(default_factory=dict)
     """The node of a test that stands for each one that the rules name."""
 
@@ -122,6 +124,7 @@ class Wanted:
             home,
             errors,
             self.renamed_nodes,
+            self.rules_name,
         )
 
 

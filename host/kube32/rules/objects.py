@@ -30,7 +30,7 @@ _LARGE_MEMORY = "9Ki"
 PROGRAM_ANNOTATION = NAMES.ann_rules_program
 SPEC_ANNOTATION = NAMES.ann_rules_spec
 """A hash of what cannot change in a running pod."""
-_DEFAULT_NAME = "rules"
+DEFAULT_NAME = "rules"
 
 
 @dataclass(frozen=True, slots=True)
@@ -77,13 +77,13 @@ def _module_and_memory(rule_set: RuleSet) -> tuple[bytes, str]:
 
 def pod_name(name: str) -> str:
     """The name of a rule set's pod and ConfigMap."""
-    return name if name == _DEFAULT_NAME else f"{name}-rules"
+    return name if name == DEFAULT_NAME else f"{name}-rules"
 
 
-def name_in(path: Path, text: str | None = None) -> str:
+def name_in(path: Path, text: str | None = None, default: str = "") -> str:
     """The name of a file's rules, whatever their Devices. With `text`, the file is not read. Raises UserError."""
     with about_file(path):
-        return reader.name_of(read_file(path) if text is None else text, path)
+        return reader.name_of(read_file(path) if text is None else text, path, default)
 
 
 def read_file(path: Path) -> str:
@@ -100,17 +100,18 @@ def compile_text(
     default_node: str = "",
     errors: Errors = FIRST_ERROR,
     renamed_nodes: Mapping[str, str] | None = None,
+    default_name: str = "",
 ) -> Compiled:
     """`descriptions` are those of running drivers, by the Device's name. Raises UserError.
 
     `numbers_on` is the node for all numbers, and `default_node` for those that would otherwise have none.
-    `renamed_nodes` replace the nodes that the file names.
+    `renamed_nodes` replace the nodes that the file names. `default_name` is for a file without `name`.
     """
     by_name = {name_of(device): device for device in devices}
     catalog = {name: known(device, (descriptions or {}).get(name)) for name, device in by_name.items()}
     zone = zone_beside(path, stands_in=bool(errors.error_count))
     with about_file(path):
-        rule_set, catalog = reader.read(text, path, catalog, zone, errors.at(Place(path)))
+        rule_set, catalog = reader.read(text, path, catalog, zone, errors.at(Place(path)), default_name)
         rule_set = replace(rule_set, warnings=tuple(replace(each, file=path) for each in rule_set.warnings))
         program = encode(rule_set, catalog)
         for spec in rule_set.numbers.values():

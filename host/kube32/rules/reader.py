@@ -46,7 +46,7 @@ _FLAG_FIELDS = ("initial", "node")
 _NUMBER_FIELDS = ("min", "max", "step", "initial", "unit", "node")
 _FAILSAFES = {"off": 0, "on": fmt.RULE_FAILSAFE_ON, "keep": fmt.RULE_FAILSAFE_KEEP}
 _RETRIGGERS = ("overlap", "restart", "ignore")
-_MAX_NAME, _MAX_TEXT, _MAX_ITEMS, _MAX_INTERLOCKS, _MAX_NUMBER = 40, 400, 32, 8, 1_000_000
+MAX_NAME, _MAX_TEXT, _MAX_ITEMS, _MAX_INTERLOCKS, _MAX_NUMBER = 40, 400, 32, 8, 1_000_000
 _LEAST_LEASE_S, _LEAST_PERIOD_MS = 3, 200
 _MAX_CHANGE_ALTERNATIVES = 8
 _UNIT = re.compile(rb'[^"\\]{1,15}')  # as the driver requires
@@ -249,8 +249,8 @@ class _RuleReader:
         name = _text(node, "name")
         if hidden := [character for character in name if not character.isprintable()]:
             raise error_at(node, f"a rule's name cannot have the invisible character U+{ord(hidden[0]):04X}")
-        if len(name) > _MAX_NAME:
-            raise error_at(node, f"a rule's name has up to {_MAX_NAME} characters")
+        if len(name) > MAX_NAME:
+            raise error_at(node, f"a rule's name has up to {MAX_NAME} characters")
         return name
 
     def _retrigger(self) -> str:
@@ -437,25 +437,25 @@ def _rules(
     return found
 
 
-def _fields_and_name(text: str, file: Path, errors: Errors) -> tuple[dict[str, yaml.Node], str]:
+def _fields_and_name(text: str, file: Path, errors: Errors, default: str) -> tuple[dict[str, yaml.Node], str]:
     if (root := fields.only(fields.documents(text, file))) is None:
         raise TextError("the file is empty; it needs a list 'rules'")
     given = fields.mapping(root, file.name, _FILE_FIELDS, errors=errors)
     if not given.keys() & {"rules", "interlocks", "numbers", "flags"}:
         raise error_at(root, "the file needs a list 'rules'")
-    default = "".join(c if c.isascii() and c.isalnum() else "-" for c in file.stem.lower()).strip("-")
-    name = _text(given["name"], "name") if "name" in given else default
-    if not is_dns_label(name) or len(name) > _MAX_NAME:
+    stem = "".join(c if c.isascii() and c.isalnum() else "-" for c in file.stem.lower()).strip("-")
+    name = _text(given["name"], "name") if "name" in given else default or stem
+    if not is_dns_label(name) or len(name) > MAX_NAME:
         raise error_at(
             given.get("name", root),
-            f"{quoted(name)} is not a valid name: set 'name' to at most {_MAX_NAME} lowercase letters, digits and '-'",
+            f"{quoted(name)} is not a valid name: set 'name' to at most {MAX_NAME} lowercase letters, digits and '-'",
         )
     return given, name
 
 
-def name_of(text: str, file: Path) -> str:
-    """The name of a file's rules. Raises TextError."""
-    return _fields_and_name(text, file, FIRST_ERROR)[1]
+def name_of(text: str, file: Path, default: str = "") -> str:
+    """The name of a file's rules. `default` replaces the one that comes from the file's name. Raises TextError."""
+    return _fields_and_name(text, file, FIRST_ERROR, default)[1]
 
 
 def read(
@@ -464,9 +464,10 @@ def read(
     devices: Mapping[str, Known],
     zone: zoneinfo.ZoneInfo | None = None,
     errors: Errors = FIRST_ERROR,
+    default_name: str = "",
 ) -> tuple[RuleSet, dict[str, Known]]:
     """Returns the rules, and the Devices with the file's own. `zone` is the default. Raises TextError."""
-    given, name = _fields_and_name(text, file, errors)
+    given, name = _fields_and_name(text, file, errors, default_name)
     zone = _zone_or_stand_in(given["timezone"], errors) if "timezone" in given else zone
     location = _sun.location_in(given["location"]) if "location" in given else None
     rule_set, devices = RuleSet(name, zone, location=location), _Catalog(devices)

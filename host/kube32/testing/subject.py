@@ -9,18 +9,19 @@ from pathlib import Path
 from kube32.boards.capacity.needs import node_ports_of
 from kube32.client.cluster import Cluster
 from kube32.console.errors import UserError
-from kube32.deploy import planning, workflow
+from kube32.deploy import workflow
 from kube32.deploy.plan import Options
 from kube32.model.names import is_dns_label
 from kube32.model.objects import Obj, name_of, namespace_of, node_of
 from kube32.operations.objects import short_title
 from kube32.operations.source_lines import SourceLines
 from kube32.page.objects import name_for as page_name_for
-from kube32.project import device_project, manifests, nodes
+from kube32.project import device_project, manifests, nodes, rules_name
 from kube32.project import folder as project_folder
 from kube32.project import program as project_program
 from kube32.project.program import Program
 from kube32.project.wanted import Wanted
+from kube32.rules.objects import DEFAULT_NAME, name_in
 from kube32.testing import host_ports as testing_host_ports
 from kube32.testing import step_checks
 from kube32.testing.cluster import WORKER
@@ -71,7 +72,10 @@ def read(folder: Path, plan: Plan | None = None) -> list[Wanted]:
         other = project_folder.read(neighbor.folder, "", manifests.PodFlags(node=board), secrets=secrets)
         if any(other.project == each.project for each in projects):
             raise neighbor.place.error(f"the test already has a project named {other.project}")
-        if other.rules and planning.rules_name(other) in map(planning.rules_name, projects):
+        taken = {name_in(each.rules, each.rules_text, each.rules_name) for each in projects if each.rules}
+        if other.rules and DEFAULT_NAME in taken and rules_name.is_unnamed(other.rules, other.rules_text):
+            other.rules_name = rules_name.named_after(other.project)
+        if other.rules and name_in(other.rules, other.rules_text, other.rules_name) in taken:
             raise UserError(
                 "another project's rules have the same name; set 'name' in the file", file=other.rules
             )

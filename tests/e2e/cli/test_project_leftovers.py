@@ -64,6 +64,8 @@ def test_rules_of_another_file_and_their_numbers_go_only_with_consent(house, tmp
     house.act("level", action="set", value=28)
     assert "rules/rules came from another file, well/rules.yaml" in house.refusal("rules", "apply", porch)
     project = house.write("shed", {"fan": switch(6)}, PORCH.replace("lamp", "fan"))
+    assert "rules/shed would be created" in cli("deploy", project, "--plan")
+    house.write("shed", {"fan": switch(6)}, PORCH.replace("lamp", "pump"))
     assert "came from another file" in house.refusal("deploy", project)
     assert "configured" in cli("rules", "apply", rules_file(tmp_path / "well", WELL.replace("25", "26")))
 

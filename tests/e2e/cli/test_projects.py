@@ -41,18 +41,42 @@ def heat(house, node="card", **more):
     return folder
 
 
+def test_two_projects_keep_their_unnamed_rules_and_values(house):
+    cli, heating = house.cluster.cli, heat(house)
+    rules = "flags: [summer]\nrules: [{while: summer, then: fan on}]"
+    attic = house.write("attic", {"fan": switch(4)}, rules)
+    assert "rules/attic created" in cli("deploy", attic, "--node", "control")
+    house.act("summer", action="set", on=True)
+    house.turns("control", 4, True)
+
+    before, file = house.snapshot(), f"{attic}/rules.yaml"
+    assert "rules/rules unchanged" in cli("deploy", heating)
+    assert "rules/attic unchanged" in cli("deploy", attic, "--force")
+    assert "rules/attic unchanged" in cli("rules", "apply", file)
+    assert "is valid" in cli("rules", "check", file)
+    assert "fan on" in cli("rules", "log", file)
+    assert house.snapshot() == before and house.is_high("card", 4)
+
+    cli("remove", heating, "--yes")
+    assert "rules/attic unchanged" in cli("deploy", attic)
+    loft = house.write("loft", {"fan": switch(4)}, rules)
+    assert "rules/attic unchanged" in cli("deploy", loft, "--force")
+    assert "rules/attic unchanged" in cli("deploy", loft)
+    assert house.readings("summer")["on"] and house.is_high("control", 4)
+    assert "rules/attic deleted" in cli("rules", "delete", f"{loft}/rules.yaml")
+
+
 def test_a_second_project_cannot_take_the_first_apart(house):
     cli, heating = house.cluster.cli, heat(house)
     other = house.write("attic", {"boiler": switch(5)})
     assert "boiler belongs to project heating" in house.refusal("deploy", other, "--node", "control")
     house.write("attic", {"fan": switch(4)})
     assert "used by boiler of project heating" in house.refusal("deploy", other, "--node", "card")
-    rules = "rules: [{while: setpoint > 25, then: fan on}]"
-    house.write("attic", {"fan": switch(4)}, rules)
+    house.write("attic", {"fan": switch(4)}, "rules: [{while: setpoint < 5, then: boiler on}]")
     for words in (("deploy", other, "--node", "control"), ("rules", "apply", f"{other}/rules.yaml")):
         assert "rules/rules belongs to project heating" in house.refusal(*words)
 
-    house.write("attic", {"fan": switch(4)}, f"name: attic\n{rules}")
+    house.write("attic", {"fan": switch(4)}, "rules: [{while: setpoint > 25, then: fan on}]")
     before = house.snapshot()
     assert cli("deploy", other, "--node", "control", "--plan").splitlines() == [
         "device/fan would be created",

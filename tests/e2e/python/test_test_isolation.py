@@ -229,8 +229,9 @@ def test_rules_may_use_the_devices_of_another_project_in_either_direction(tmp_pa
         _, tested = subject(tmp_path / own, {"test.yaml": f"projects: [../{other}]\nsteps: [restart]"})
         assert tested.devices.keys() == {"air", "heater", "boost", "setpoint", "lamp"}
         assert ("lamp" in tested._homes) == (other == "lamp")
+    assert "dark" in subject(tmp_path / "heating", {"../lamp/rules.yaml": "flags: [dark]"})[1].devices
     with pytest.raises(UserError, match="rules have the same name"):
-        subject(tmp_path / "heating", {"../lamp/rules.yaml": "flags: [dark]"})
+        subject(tmp_path / "heating", {"../lamp/rules.yaml": "name: rules\nflags: [dark]"})
 
 
 def test_check_knows_the_devices_and_numbers_of_another_project(tmp_path):

@@ -13,8 +13,8 @@ from kube32.contract import resource_of
 from kube32.formats.spelling import unknown
 from kube32.model.objects import Obj, labels_of, name_of
 from kube32.model.projects import zone_of
+from kube32.project import rules_name
 from kube32.rules import LABEL
-from kube32.rules.objects import name_in
 from kube32.rules.zone_database import zone_named
 
 # A board without a clock counts from 1970.
@@ -26,7 +26,8 @@ async def show(cluster: Cluster, written: str | None, *, follows: bool) -> None:
     found = await remote.summaries(cluster.client, cluster.namespace)
     summaries = {labels_of(each)[LABEL]: each for each in found}
     if written is not None:
-        name = name_in(Path(written)) if Path(written).is_file() else written.removeprefix("rules/")
+        file = Path(written)
+        name = rules_name.of_running(file, found) if file.is_file() else written.removeprefix("rules/")
         if name not in summaries:
             raise UserError(
                 str(unknown("rules", name, sorted(summaries), f"namespace {cluster.namespace}")), 1
