@@ -44,6 +44,7 @@ SCENARIOS = [
     and not one.matches("firmware")
     and not one.matches("flash")
     and not one.matches("usb-link")
+    and not one.matches("test-lease")
 ]
 
 

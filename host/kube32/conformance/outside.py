@@ -33,6 +33,7 @@ _RESPONSES = {
     "/large": f"200 OK\r\nContent-Length: 9000\r\n\r\n{'x' * 9000}",
     "/headers": f"201 So Fine\r\nX-Room: hall\r\nX-Long: {'a' * 9000}\r\nETag: 1\r\n{_HELLO}",
     "/huge": f"200 OK\r\nContent-Length: {len(HUGE)}\r\n\r\n{HUGE}",
+    "/unframed": f"200 OK\r\n\r\n{HUGE}",
     "/stalled": f"200 OK\r\n{_HELLO[:-1]}",
 }
 

@@ -183,3 +183,21 @@ async def network_policy(s: Session) -> None:
         await s.patch("NetworkPolicy", "policy", spec={"egress": rule})
         found = [await node.verdict(_OUTSIDE, 53, protocol) for protocol in ("TCP", "UDP")]
         s.expect(f"verdicts with the rules {rule}", found, [tcp, udp])
+
+
+@scenario(disruptive=True)
+async def malformed_calls(s: Session) -> None:
+    """Only a firmware control plane reviews and makes the outside calls of nodes."""
+    if not s.side.nodes[0].is_firmware:
+        return
+    node = await _node_with_pod(s)
+    await _create_pod(s, "caller", node.name, "SERVICE_CALL")
+    queries: tuple[Obj, ...] = (
+        {"callee": _OUTSIDE, "port": 0},
+        {"callee": "", "timeout": 1, "limit": 1},
+        {"head": 0, "skip": 0, "timeout": 1, "limit": 1},
+    )
+    for query in queries:
+        response = await node.ask("caller", **query)
+        found = response.code, response.body.get("message")
+        s.expect(f"response to {query}", found, (400, text.egress.malformed()))

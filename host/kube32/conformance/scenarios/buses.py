@@ -6,8 +6,8 @@ from kube32.conformance.session import OCTETS
 from kube32.contract import ABI
 from kube32.model.hardware.parts import from_option
 
-_PERM, _INVAL, _BADF, _BUSY, _FAULT = (
-    ABI.errors[f"K32_ERR_{name}"] for name in ("PERM", "INVAL", "BADF", "BUSY", "FAULT")
+_PERM, _INVAL, _BADF, _BUSY, _FAULT, _TIMEOUT = (
+    ABI.errors[f"K32_ERR_{name}"] for name in ("PERM", "INVAL", "BADF", "BUSY", "FAULT", "TIMEOUT")
 )
 _NONE, _DEPLOYED = ABI.constants["K32_PIN_NONE"], ABI.constants["K32_PIN_DEPLOYED"]
 _EVEN, _ODD = ABI.constants["K32_UART_EVEN"], ABI.constants["K32_UART_ODD"]
@@ -61,6 +61,9 @@ async def i2c_setup(b: Bench) -> None:
         (_INVAL, "k32_i2c_setup", 0, 1, _NONE, 0),
         (_INVAL, "k32_i2c_setup", 0, 1, 2, 999),
         (0, "k32_pwm_set", 1, 1000, 1),
+        (1000, "k32_i2c_setup", 0, 1, 2, 1000),
+        (_TIMEOUT, "esp32_i2c_write", 0, 0x3C, BUFFER, 32),  # too slow for one load of the controller's FIFO
+        (100000, "k32_i2c_setup", 0, 1, 2, 100000),
         (100000, "k32_i2c_setup", 0, 1, 2, 0),
         (400000, "k32_i2c_setup", 0, 2, 1, 400000),
         (_PERM, "esp32_gpio_write", 1, 1),

@@ -4,17 +4,29 @@ import socket
 from typing import Any
 
 from kube32.conformance import agent, containers, outside, workers
+from kube32.conformance._conditions import Needs
 from kube32.conformance.agent import Agent, Errors, http_call
 from kube32.conformance.broker import self_signed
 from kube32.conformance.errors import Skipped
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import Session
+from kube32.conformance.side import Side
 from kube32.conformance.simulator import SIMULATOR
+from kube32.contract import text
 from kube32.model.objects import Obj
 from kube32.net.hosts import is_loopback
 
 _SETTINGS = "/api/v1/namespaces/kube-system/configmaps"
 _WEB = {"podSelector": {"matchLabels": {"app": "web"}}}
+
+
+def _relayed_nodes(side: Side) -> list[str]:
+    """The nodes that have no TLS sessions for pods, so that the control plane makes their outside calls."""
+    return [node.name for node in side.schedulable if not node.limits.node_tls_sessions]
+
+
+_RELAYED = Needs("a node without PSRAM", lambda side: bool(_relayed_nodes(side)))
+_SMALL_TABLE = Needs("the route table of a board", lambda side: side.limits.routes_bytes <= 65536)
 
 
 async def _gives(s: Session, step: str, pod: Agent, result: int) -> None:
@@ -102,21 +114,22 @@ def _needs_this_computer(s: Session) -> None:
         raise Skipped("needs a control plane that is a process on this computer")
 
 
-async def _caller_that_may_reach(s: Session, root: str) -> Agent:
-    return await agent.start(
-        s, "caller", grants=["SERVICE_CALL"], nodeName=await _node_that_may_reach(s, root)
-    )
+async def _caller_that_may_reach(s: Session, root: str, board: str = "") -> Agent:
+    node = await _node_that_may_reach(s, root, board)
+    return await agent.start(s, "caller", grants=["SERVICE_CALL"], nodeName=node)
 
 
-async def _node_that_may_reach(s: Session, root: str) -> str:
-    """A board connects through a firmware control plane, which has a ConfigMap. A simulator node has options."""
+async def _node_that_may_reach(s: Session, root: str, board: str = "") -> str:
+    """A board, by default the first, follows a ConfigMap of a firmware control plane. A simulator node has options."""
+    board = board or s.nodes[0]
+    is_firmware = any(node.is_firmware for node in s.side.schedulable if node.name == board)
     allowed = f"{outside.own_address(s)}/32"
-    if s.side.nodes[0].is_firmware and s.side.schedulable[0].is_firmware:
+    if s.side.nodes[0].is_firmware and is_firmware:
         settings = s._shared_manifest("ConfigMap", "kube32-egress", data={"allow": allowed, "ca.crt": root})
         if (await s.send("POST", _SETTINGS, settings)).code == 409:
             raise Skipped("the ConfigMap kube-system/kube32-egress is in use")
         s.cleanup.push_async_callback(s.send, "DELETE", f"{_SETTINGS}/kube32-egress")
-        return s.nodes[0]
+        return board
     options = ["--ephemeral", "--egress-allow", allowed]
     if root:
         (s.folder / "root.pem").write_text(root, encoding="ascii")
@@ -127,12 +140,22 @@ async def _node_that_may_reach(s: Session, root: str) -> str:
 
 @scenario("NetworkPolicy", on_node=True, pods=1, disruptive=True, may_skip=True)
 async def outside_hosts(s: Session) -> None:
+    await _call_outside_hosts(s, s.nodes[0])
+
+
+@scenario("NetworkPolicy", pods=1, disruptive=True, may_skip=True, only_if=_RELAYED)
+async def through_the_control_plane(s: Session) -> None:
+    """A call that the control plane makes for a board has the same results."""
+    await _call_outside_hosts(s, _relayed_nodes(s.side)[0])
+
+
+async def _call_outside_hosts(s: Session, board: str) -> None:
     _needs_this_computer(s)
     address = outside.own_address(s)
     pairs = [self_signed(name) for name in (address, "other.example", address)]
     plain = await outside.serve(s)
     secure, misnamed, untrusted = [await outside.serve(s, pair) for pair in pairs]
-    guarded = await agent.start(s, "guarded", grants=["SERVICE_CALL"])
+    guarded = await agent.start(s, "guarded", grants=["SERVICE_CALL"], nodeName=board)
     s.expect(
         "call to loopback",
         (await guarded.ask(f"{plain.url}/secret"), plain.requests),
@@ -142,7 +165,7 @@ async def outside_hosts(s: Session) -> None:
     s.expect("its cause is logged", (await containers.log(s, "guarded"))[-1][: len(line)], line)
     await s.delete("Pod", "guarded")
 
-    pod = await _caller_that_may_reach(s, pairs[0][0] + pairs[1][0])
+    pod = await _caller_that_may_reach(s, pairs[0][0] + pairs[1][0], board)
     for server in (plain, secure):
         headers = "X-Key: 1\r\nHost: other\r\nTransfer-Encoding: chunked\r\nX-Kube32-Pod: a\r\n"
         for body in (b"", b"data"):
@@ -206,3 +229,18 @@ async def outside_hosts(s: Session) -> None:
             ((await pod.ask(plain.url)).result, len(plain.requests)),
             (result, result == 200),
         )
+
+
+@scenario("NetworkPolicy", "Service", on_node=True, pods=2, disruptive=True, only_if=_SMALL_TABLE)
+async def oversized_policy(s: Session) -> None:
+    """A policy that does not fit in the route table is reported, and is still enforced."""
+    pod = await agent.start(s, "caller", grants=["SERVICE_CALL"])
+    await agent.start(s, "web")
+    await s.create("Service", "web", spec={"selector": {"app": "web"}, "ports": [{"port": 80}]})
+    await _gives(s, "no policy", pod, 200)
+    values = [f"{number:060}" for number in range(s.side.limits.routes_bytes // 4 // 60)]
+    selector = {"matchExpressions": [{"key": "app", "operator": "NotIn", "values": values}]}
+    await s.create("NetworkPolicy", "policy", spec={"podSelector": selector, "policyTypes": ["Egress"]})
+    message = text.workloads.policy_reduced(limit=s.side.limits.routes_bytes // 4)
+    s.expect("the Event", (await s.event("policy", "NotRouted"))["message"], message)
+    await _gives(s, "the policy", pod, Errors.PERM)

@@ -143,3 +143,26 @@ async def limits(s: Session) -> None:
     ]
     s.expect("events that a busy pod takes", delivered, [1] * limits.pod_event_queue + [0])
     await containers.event(s, "busy", "EventDropped", "queue is full")
+
+
+@scenario(on_node=True, pods=2)
+async def interlock_claims(s: Session) -> None:
+    """Claims are numbered in their order, and end with the container that has made them."""
+    call, read, release, claim = "k32_interlock", 0, 1, 2
+    owner = await agent.start(s, "owner", grants=["IPC"])
+    denied = await agent.start(s, "denied")
+    await denied.expect("without the capability", ((call, "a", read), Errors.PERM))
+    first = await owner.result(call, "a", claim)
+    s.expect("a claim has a number", first > 0)
+    await owner.expect(
+        "claims",
+        ((call, agent.MEMORY, 1, read), Errors.FAULT),
+        ((call, "b", read), Errors.NOENT),
+        ((call, "b", claim), first + 1),
+        ((call, "a", read), first),
+        ((call, "a", release), 0),
+        ((call, "a", read), 0),
+    )
+    await owner.send(("k32_exit", 1))
+    await containers.restarted(s, "owner")
+    await owner.expect("after a restart", ((call, "b", read), Errors.NOENT))

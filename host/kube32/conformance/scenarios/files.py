@@ -16,6 +16,10 @@ from kube32.model.objects import Obj, annotation
 
 _READ, _WRITE, _BOTH, _CREATE, _EXCLUSIVE, _TRUNCATE, _APPEND = 0, 1, 2, 0x40, 0x80, 0x200, 0x400
 _OPEN, _CLOSE, _LIST, _REMOVE = "k32_fs_open", "k32_fs_close", "k32_fs_list", "k32_fs_remove"
+_FEW_FILES = Needs(
+    "a node with a board's limit for an emptyDir",
+    lambda side: side.schedulable[0].limits.pod_empty_dir_files <= 64,
+)
 
 
 def _file_rows(at: str) -> list[Row]:
@@ -91,6 +95,7 @@ def _file_rows(at: str) -> list[Row]:
         ((_REMOVE, f"{shelf}/A_z-9.txt"), 0),
         ((_REMOVE, f"{shelf}/A_z-9.txt"), Errors.NOENT),
         ((_REMOVE, "/data"), Errors.INVAL),
+        ((_REMOVE, "/data/notes\0"), Errors.INVAL),
     ]
 
 
@@ -120,6 +125,30 @@ async def empty_dir(s: Session) -> None:
     await pod.send(("trap",))
     await containers.restarted(s, "agent")
     await pod.expect("files after a restart", ((_LIST, "/data", Out(64)), 13, b"notes\nshelf/\n"))
+
+
+@scenario(on_node=True, pods=1, only_if=_FEW_FILES)
+async def full_empty_dir(s: Session) -> None:
+    """The number of its files is limited, and so is that of its directories."""
+    most = s.side.schedulable[0].limits.pod_empty_dir_files
+    mounts = {"volumeMounts": [{"name": "data", "mountPath": "/data"}]}
+    pod = await agent.start(s, "agent", mounts, volumes=[{"name": "data", "emptyDir": {}}])
+
+    def create(name: object) -> list[Row]:
+        return [((_OPEN, f"/data/{name}", _WRITE | _CREATE), 0), ((_CLOSE, 0), 0)]
+
+    await pod.expect(
+        "files",
+        *(row for number in range(most) for row in create(number)),
+        ((_OPEN, "/data/last", _WRITE | _CREATE), Errors.NOSPC),
+        ((_REMOVE, "/data/0"), 0),
+        *create("last"),
+    )
+    await pod.expect(
+        "directories",
+        *((("k32_fs_mkdir", f"/data/d{number}"), 0) for number in range(most)),
+        (("k32_fs_mkdir", "/data/further"), Errors.NOSPC),
+    )
 
 
 def _with_storage(side: Side) -> list[Node]:
@@ -166,6 +195,7 @@ async def claim(s: Session) -> None:
     await pod.expect("files", *_file_rows(""))
     invalid = ("", ".", "a//b", "a/", "../a", "a/..", "a b", "ä")
     await pod.expect("relative paths", *(((_OPEN, path, _READ), Errors.INVAL) for path in invalid))
+    await pod.expect("the claim's root", ((_REMOVE, ""), Errors.INVAL))
     await s.delete("Pod", "first")
 
     read_only = [{"name": "data", "persistentVolumeClaim": {"claimName": "data", "readOnly": True}}]

@@ -366,3 +366,17 @@ async def speaker(b: Bench) -> None:
     b.s.expect("number of audio samples", count, 121 * 16 + 500)
     # A CRC is linear, so this removes the effect of earlier sounds.
     b.s.observe("waveform", state["audio"]["crc32"] ^ zlib.crc32(bytes(2 * count), before["crc32"]))
+
+
+@on_each_board()
+async def pwm_outputs(b: Bench) -> None:
+    """A board has a fixed number of them, also at one frequency."""
+    *first, last = b.layout.free[: HARDWARE_LIMITS.pwm_outputs + 1]
+    if len(first) < HARDWARE_LIMITS.pwm_outputs:
+        return
+    await b.start("a", " ".join(f"esp32.io/gpio-{pin}" for pin in (*first, last)))
+    for pin in first:
+        await b.expect(0, "a", "k32_pwm_set", pin, 50, 100)
+    await b.expect(ABI.errors["K32_ERR_BUSY"], "a", "k32_pwm_set", last, 50, 100)
+    await b.expect(0, "a", "esp32_gpio_set_mode", first[0], 0)
+    await b.expect(0, "a", "k32_pwm_set", last, 50, 100)

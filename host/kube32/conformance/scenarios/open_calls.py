@@ -5,17 +5,24 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from kube32.conformance import agent, outside
+from kube32.conformance._conditions import Needs
 from kube32.conformance.agent import MEMORY, Agent, Call, Errors, Out, Script
 from kube32.conformance.broker import self_signed
 from kube32.conformance.helpers import migrate
 from kube32.conformance.scenario import scenario
 from kube32.conformance.scenarios.calls import _callee, _knows
-from kube32.conformance.scenarios.egress import _needs_this_computer, _node_that_may_reach
+from kube32.conformance.scenarios.egress import (
+    _RELAYED,
+    _caller_that_may_reach,
+    _needs_this_computer,
+    _relayed_nodes,
+)
 from kube32.conformance.session import Session
 from kube32.model.objects import name_of
 
 _STREAM, _MAY_WAIT, _UNVERIFIED, _OUTSIDE = 1, 2, 4, 8
 _WAIT_MS = 5000
+_DIRECT = Needs("a node with PSRAM", lambda side: side.schedulable[0].limits.node_tls_sessions > 0)
 
 
 class _Response(NamedTuple):
@@ -76,7 +83,11 @@ async def _exchange(pod: Agent, start: Call, parts: Sequence[bytes] = ()) -> _Re
 @scenario("Service", on_node=True, pods=2)
 async def arguments(s: Session) -> None:
     denied = await agent.start(s, "denied")
-    await denied.expect("without the capability", (_open("http://absent/"), Errors.PERM))
+    await denied.expect(
+        "without the capability",
+        (_open("http://absent/"), Errors.PERM),
+        (("k32_pod_serial", "a"), Errors.PERM),
+    )
     pod = await agent.start(s, "agent", grants=["SERVICE_CALL"])
     s.expect("the announcement", await pod.variable("K32_HTTP_OPEN"), "1")
     url = "http://absent/"
@@ -90,6 +101,8 @@ async def arguments(s: Session) -> None:
         (("k32_http_open", 1, "GET", url, MEMORY, 1, "", 0, 0, 0), Errors.FAULT),
         (_open(url, body_bytes=-2), Errors.INVAL),
         (_open(url, flags=16), Errors.INVAL),
+        (("k32_pod_serial", MEMORY, 1), Errors.FAULT),
+        (("k32_http_send", 1, MEMORY, 1), Errors.FAULT),
         (("k32_http_send", 1, "a"), Errors.CONNRESET),
         (("k32_http_recv", 1, Out(4), 0), Errors.CONNRESET),
         (("k32_http_wait", 1, 60_000), 0),
@@ -166,12 +179,21 @@ async def migration(s: Session) -> None:
 
 @scenario(on_node=True, pods=1, disruptive=True, may_skip=True)
 async def outside_hosts(s: Session) -> None:
+    await _call_outside_hosts(s, s.nodes[0])
+
+
+@scenario(pods=1, disruptive=True, may_skip=True, only_if=_RELAYED)
+async def through_the_control_plane(s: Session) -> None:
+    """A call that the control plane makes for a board has the same results."""
+    await _call_outside_hosts(s, _relayed_nodes(s.side)[0])
+
+
+async def _call_outside_hosts(s: Session, board: str) -> None:
     _needs_this_computer(s)
     pairs = [self_signed(outside.own_address(s)) for _ in range(2)]
     plain = await outside.serve(s)
     secure, private = [await outside.serve(s, pair) for pair in pairs]
-    node = await _node_that_may_reach(s, pairs[0][0])
-    pod = await agent.start(s, "caller", grants=["SERVICE_CALL"], nodeName=node)
+    pod = await _caller_that_may_reach(s, pairs[0][0], board)
     headers = {"x-room": "hall", "etag": "1", "content-length": "5", "x-kube32-omitted-headers": "1"}
     for server in (plain, secure):
         found = await _exchange(pod, _open(f"{server.url}/headers", flags=_OUTSIDE))
@@ -203,3 +225,25 @@ async def outside_hosts(s: Session) -> None:
         ("no verification", _open(private.url, flags=_UNVERIFIED), 0),
     ):
         s.expect(step, (await _exchange(pod, start)).result, result)
+
+
+@scenario(on_node=True, pods=1, disruptive=True, may_skip=True, only_if=_DIRECT)
+async def streams(s: Session) -> None:
+    """Streams leave a board one outside call for others. A call becomes one by its flag or by its response."""
+    if not (s.side.nodes[0].is_firmware and s.side.schedulable[0].is_firmware):
+        return  # the simulator has no such limit
+    _needs_this_computer(s)
+    server = await outside.serve(s)
+    pod = await _caller_that_may_reach(s, "")
+    for count, id_ in enumerate((2, 3), 1):
+        s.expect("a stream", await pod.result(*_open(f"{server.url}/stalled", flags=_STREAM, id_=id_)), 0)
+        await s.until("its request", lambda: asyncio.sleep(0, len(server.requests)), count.__eq__)
+    for step, start, result in (
+        ("a further stream", _open(server.url, flags=_STREAM), Errors.BUSY),
+        ("a long response", _open(f"{server.url}/huge"), Errors.BUSY),
+        ("a long response without a length", _open(f"{server.url}/unframed"), Errors.BUSY),
+        ("a short response", _open(server.url), 0),
+    ):
+        s.expect(step, (await _exchange(pod, start)).result, result)
+    await pod.run(("k32_http_close", 2))
+    s.expect("a long response afterwards", (await _exchange(pod, _open(f"{server.url}/huge"))).result, 0)

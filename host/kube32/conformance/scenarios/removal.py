@@ -1,11 +1,15 @@
 """A deleted Device leaves its outputs off, also on a bus, where a part keeps its level without a driver."""
 
+import asyncio
+
+from kube32.conformance import _scripted_driver, containers, nodes, pods, stand_ins
 from kube32.conformance.board import Bench, on_each_board
+from kube32.conformance.scenario import scenario
 from kube32.conformance.scenarios._python_devices import _packed, _runtime_image
-from kube32.conformance.session import manifest
-from kube32.contract import resource_of
+from kube32.conformance.session import Session, manifest
+from kube32.contract import resource_of, text
 from kube32.model.hardware.parts import from_option
-from kube32.model.objects import Obj
+from kube32.model.objects import Obj, is_deleting, uid_of
 
 # The red and the green LED of a scale stand in for two relays.
 _RELAYS = """
@@ -95,3 +99,55 @@ async def failing_part(b: Bench) -> None:
     b.s.expect("the Event's start", event["message"].startswith("it may still be on: "))
     b.s.observe("the Event", event["message"])
     await _await_end(b, b.s.namespace)
+
+
+@scenario("Device", "Pod/log", pods=1)
+async def commands(s: Session) -> None:
+    """The driver's description decides the commands. The Event names each output that they leave on."""
+    description = {
+        "actions": [{"action": "set", **dict.fromkeys(("fan", "mode", "lawn", "pump", "level"), "any")}],
+        "entities": {"fan": {"type": "fan"}, "mode": {"type": "climate"}, "lawn": {"type": "valve"}},
+        "outputs": ["lawn"],
+    }
+    await _scripted_driver.create(s, "own", s.nodes[0])
+    await _scripted_driver.respond(s, "own", description, {"pump": True, "level": 3})
+    async with _scripted_driver.commands(s, "own") as found:
+        await s.delete("Device", "own")
+    expected = [
+        ("/", {"action": "set", "fan": False}),
+        ("/", {"action": "set", "mode": "off"}),
+        ("/outputs/lawn", {"action": "block", "rule": "its removal"}),
+    ]
+    s.expect("commands", found, expected)
+    message = text.devices.may_be_on(output="pump", cause=text.devices.undeclared())
+    s.expect("the Event", (await s.event("own-driver", "OutputMayBeOn"))["message"], message)
+
+
+@scenario("Device", pods=1)
+async def restarting_driver(s: Session) -> None:
+    """A driver that has crashed gets no command, so an Event says that its outputs may be on."""
+    image = await pods.image(s, "failing")
+    await s.create("Device", "own", spec={"driver": "own", "nodeName": s.nodes[0], "image": image})
+    await containers.until(
+        s, "own-driver", "to back off", lambda one: one["restartCount"] and one["state"]["waiting"]
+    )
+    await s.delete("Device", "own")
+    message = text.devices.may_be_on(output=text.devices.any_output(), cause=text.devices.not_running())
+    s.expect("the Event", (await s.event("own-driver", "OutputMayBeOn"))["message"], message)
+
+
+@scenario("Device", disruptive=True)
+async def unreachable_node(s: Session) -> None:
+    """The pod stays to get its "off" when the node returns, unless a new Device of that name waits for it."""
+    (node,) = await stand_ins.stand_ins(s, "a")
+    await _scripted_driver.create(s, "own", node.name)
+    uid = uid_of(await s.wait("Pod", "own-driver", "to exist", bool))
+    await _scripted_driver.bind(s, "own", node.name)
+    await nodes.set_condition(s, node.name, "Ready", "False")
+    await s.delete("Device", "own")
+    await asyncio.sleep(1.5)  # longer than the pause between two attempts
+    s.expect("the pod is deleted with its Device", is_deleting(await s.get("Pod", "own-driver")), False)
+    await _scripted_driver.create(s, "own", node.name)
+    message = text.devices.may_be_on(output=text.devices.any_output(), cause=text.devices.unreachable())
+    s.expect("the Event", (await s.event("own-driver", "OutputMayBeOn"))["message"], message)
+    await s.wait("Pod", "own-driver", "to be deleted", lambda pod: is_deleting(pod) or uid_of(pod) != uid)
