@@ -37,6 +37,14 @@ class Action:
         return f"{self.subject} would be {self.detail}"
 
 
+@dataclass(frozen=True, slots=True)
+class Loss:
+    """Stored data that cannot follow a move. `fate` continues "SUBJECT would", as in "lose its value"."""
+
+    subject: str
+    fate: str
+
+
 @dataclass(slots=True)
 class Actions:
     """The `findings` are shown before anything changes. The work `after_failure` runs if an action fails."""
@@ -44,10 +52,18 @@ class Actions:
     items: list[Action] = field(default_factory=list)
     findings: Findings = field(default_factory=Findings)
     after_failure: list[Work] = field(default_factory=list)
+    losses: list[Loss] = field(default_factory=list)
 
     def add(self, run: Work, subject: str = "", detail: str = "", *, is_quiet: bool = False) -> None:
         """Appends an action."""
         self.items.append(Action(run, subject, detail, is_quiet))
+
+    def check_losses(self, *, force: bool) -> None:
+        """Raises UserError with all the losses, because one --force accepts them all. With it, they are warnings."""
+        if self.losses and not force:
+            lines = "\nkube32-cli: ".join(f"{loss.subject} would {loss.fate}" for loss in self.losses)
+            raise UserError(f"{lines}; to move it anyway, add --force", 1)
+        self.findings.warn(*(f"{loss.subject} will {loss.fate}" for loss in self.losses))
 
     @property
     def changes(self) -> list[Action]:

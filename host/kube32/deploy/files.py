@@ -1,4 +1,4 @@
-"""Copies the files of a program's PVCs to its new node, or names those that stay behind.
+"""Copies the files of a program's PVCs to its new node, and records as a loss those that cannot follow it.
 
 A volume has the same path on every node. The originals stay, and no content on the new node is lost.
 """
@@ -13,7 +13,7 @@ from kube32.console.errors import UserError
 from kube32.contract import NAMES
 from kube32.controllers.claims.facts import holder_of, uses
 from kube32.deploy import inventory
-from kube32.deploy.actions import Actions
+from kube32.deploy.actions import Actions, Loss
 from kube32.deploy.change import Change, destination_of
 from kube32.deploy.inventory import Inventory
 from kube32.formats.quantity import human_bytes
@@ -48,12 +48,17 @@ async def actions_for(cluster: Cluster, found: Inventory, change: Change, source
     if not (names and change.node):
         return actions
     namespace = namespace_of(change.after) or cluster.namespace
-    claims = {name_of(claim): claim for claim in await inventory._if_allowed(cluster, _KIND, namespace) or ()}
+    listed = await inventory._if_allowed(cluster, _KIND, namespace)
+    claims = {name_of(claim): claim for claim in listed or ()}
     for name in names:
         if spec_of(claims.get(name, {})).get("volumeName"):
             await _add_claim(actions, cluster, found, change, claims[name], source)
-        elif source and name in claims_in(change.before):
-            actions.findings.warn(f"any files of the volume {name} stay on node {source}")
+        elif listed is None and source and name in claims_in(change.before):
+            _add_loss(
+                actions,
+                change,
+                f"any files of pvc/{name} stay on node {source}, because you may not list PVCs",
+            )
     return actions
 
 
@@ -108,6 +113,10 @@ def _staying(claim: Obj, folder: NodeFolder, files: list[str], cause: str) -> st
     )
 
 
+def _add_loss(actions: Actions, change: Change, cause: str) -> None:
+    actions.losses.append(Loss("the program", f"start on node {change.node} with files missing: {cause}"))
+
+
 def _other_user(found: Inventory, change: Change, claim: Obj) -> str:
     """As an obstacle to the copy, or ""."""
     for pod in found.pods.values():
@@ -148,7 +157,7 @@ async def _add_copy(
     obstacle = unreadable or unwritable or _other_user(found, change, claim)
     if obstacle := obstacle or await _shortage(found, new, sizes, present):
         if sizes or unreadable:
-            actions.findings.warn(_staying(claim, old, list(sizes), obstacle))
+            _add_loss(actions, change, _staying(claim, old, list(sizes), obstacle))
         return
     if not _has_storage(found, old.node):
         actions.findings.warn(f"node {old.node} has no microSD card, so no files of {subject} are copied")
@@ -161,9 +170,11 @@ async def _add_copy(
             remedy = "; a microSD card refuses some characters"
         elif any(map(flash_storage.capacity_of, nodes)):
             remedy = ""
-        actions.findings.warn(
+        _add_loss(
+            actions,
+            change,
             f"files of {subject} ({_listed(rest)}) stay on node {old.node}, because their name or size does not "
-            f"allow an upload{remedy}"
+            f"allow an upload{remedy}",
         )
     if files_of(present):
         actions.findings.warn(

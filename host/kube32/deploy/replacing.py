@@ -83,9 +83,7 @@ async def add_change(actions: Actions, cluster: Cluster, plan: Plan, change: Cha
         actions.findings.extend(move.choice.findings if move.choice else ())
     if move and move.obstacle:
         what = "its saved state" if move.choice and move.choice.record else "any saved state"
-        actions.findings.warn(
-            saved_state.loss("the program", move.choice, what, move.obstacle, force=plan.force)
-        )
+        actions.losses.append(saved_state.loss("the program", move.choice, what, move.obstacle))
     actions.findings.extend(
         Place().warning(
             f"pod {name_of(pod)} crashed before this deploy, which does not restart it, so its error may be out of "
@@ -100,6 +98,7 @@ async def add_change(actions: Actions, cluster: Cluster, plan: Plan, change: Cha
     if not change.stops_first and (needs_stop or _is_replaced(change)):
         add_stop(actions, cluster, found, change, "until it has moved")
     actions.items += files.items
+    actions.losses += files.losses
     actions.findings.extend(files.findings)
     if change.restarts and deploy_files.claims_in(change.after):
         actions.add(partial(claims.prepare, cluster, change))

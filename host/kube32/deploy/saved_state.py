@@ -11,9 +11,9 @@ from dataclasses import dataclass, field, replace
 
 from kube32.client import saved_states
 from kube32.client.cluster import Cluster
-from kube32.console.errors import UserError
 from kube32.console.findings import Findings
 from kube32.contract import NAMES
+from kube32.deploy.actions import Loss
 from kube32.deploy.inventory import Inventory
 from kube32.model.objects import Obj, annotation, name_of, namespace_of, uid_of
 from kube32.model.state_records import MAX_GENERATION, StateRecord
@@ -45,15 +45,13 @@ class Choice:
         return "" if self.node == self.source else f"the newer {noun} that it had left on {self.node}"
 
 
-def loss(subject: str, choice: Choice | None, what: str, obstacle: str, *, force: bool) -> str:
-    """A warning about state that cannot be copied. `what` is as in "its value". Raises UserError without `force`."""
+def loss(subject: str, choice: Choice | None, what: str, obstacle: str) -> Loss:
+    """Of state that cannot be copied. `what` is as in "its value"."""
     if choice and choice.record:
-        fate = f"resume from the earlier copy of {what} on node {choice.node}, because {obstacle}"
-    else:
-        fate = f"lose {what}, because {obstacle}"
-    if not force:
-        raise UserError(f"{subject} would {fate}; to move it anyway, add --force", 1)
-    return f"{subject} will {fate}"
+        return Loss(
+            subject, f"resume from the earlier copy of {what} on node {choice.node}, because {obstacle}"
+        )
+    return Loss(subject, f"lose {what}, because {obstacle}")
 
 
 def _workload(obj: Obj) -> Workload:

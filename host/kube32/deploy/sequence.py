@@ -103,6 +103,7 @@ async def actions_for(cluster: Cluster, plan: Plan, report: Report) -> Actions:
         await page.add_actions(actions)
     removal._add_others(actions, cluster, found, old_others)
     removal._add_shared(actions, cluster, found, plan.project, plan.released)
+    actions.check_losses(force=plan.force)
     actions.findings = notes.without_shown(plan, actions.findings)
     actions.add(partial(notes.record, cluster, plan))
     for step in plan.steps:  # last, because the rules must run even if this fails
@@ -112,7 +113,7 @@ async def actions_for(cluster: Cluster, plan: Plan, report: Report) -> Actions:
 
 
 async def _transfers(cluster: Cluster, plan: Plan, actions: Actions) -> dict[str, Transfer]:
-    """Refuses to lose a value without --force, and names each whose transfer an interruption would prevent."""
+    """Records each value that would be lost, and names each whose transfer an interruption would prevent."""
     found = {}
     for step in plan.steps:
         if (transfer := await values.transfer_for(cluster, plan.inventory, step)) is None:
@@ -121,8 +122,7 @@ async def _transfers(cluster: Cluster, plan: Plan, actions: Actions) -> dict[str
         actions.findings.extend(transfer._choice.findings if transfer._choice else ())
         if transfer.obstacle:
             subject, value = f"device/{step.name}", str(transfer.value)
-            loss = saved_state.loss(subject, transfer._choice, value, transfer.obstacle, force=plan.force)
-            actions.findings.warn(loss)
+            actions.losses.append(saved_state.loss(subject, transfer._choice, value, transfer.obstacle))
         elif not transfer.is_copied:
             actions.findings.warn(
                 f"device/{step.name} gets {transfer.value} only once it runs; if this command fails, set it again"

@@ -113,7 +113,7 @@ def test_files_move_to_and_from_a_worker_without_psram(own_cluster, notes):
     move("control")
     assert ask(own_cluster, "notes") == ["xxx"]
     shows_capacity(own_cluster, "1Gi")
-    said = own_cluster.cli("deploy", notes, "--node", "small", "--plan", code=None)
+    said = own_cluster.cli("deploy", notes, "--node", "small", "--plan", code=1)
     assert re.search(
         r"stay on node control, because the copy needs \S+, and the flash of node small has", said
     )

@@ -332,14 +332,18 @@ def test_files_that_cannot_move_are_named_and_recoverable(own_cluster, tmp_path)
     own_cluster.board("bare", "--hardware", "devkit", "--no-flash-storage")
     folder, large = write(tmp_path / "notes", {"main.py": NOTES}), bytes(range(256)) * 1024
 
-    def move(node):
-        said = own_cluster.cli("deploy", folder, "--node", node, code=None)
+    def move(node, *options):
+        said = own_cluster.cli("deploy", folder, "--node", node, *options, code=None)
         assert "next:" in said, said
         return said
 
     move("control")
     assert ask(own_cluster, "notes") == ["x"]
-    said = move("bare")
+    before = pod_of(own_cluster, "notes")["metadata"]["uid"]
+    said = House(own_cluster).refusal("deploy", folder, "--node", "bare")
+    assert "would start on node bare with files missing" in said and "add --force" in said
+    assert pod_of(own_cluster, "notes")["metadata"]["uid"] == before
+    said = move("bare", "--force")
     assert "(log.txt, my notes) stay on node control, because node bare has no microSD card" in said
     old = re.search(r"kubectl get --raw (\S+)", said)[1]
     new = old.replace("/control/", "/card/")
