@@ -14,21 +14,14 @@ using api::Kind;
 
 namespace {
 
-// The entries of an annotation, which commas or white space separate. A space may also belong to a topic, so
-// what stands between two commas counts as a whole too.
-Value entries_of(const Value &list) {
+// A topic may contain spaces, but no comma or control character.
+constexpr std::string_view between_topics = ",\t\n\v\f\r";
+
+Value entries_of(const Value &list, std::string_view separators = between_topics) {
     Value found;
     for (std::string_view rest = list.str(); !rest.empty();) {
-        const std::string_view entry = rest.substr(0, rest.find_first_of(", \t\n\v\f\r"));
-        if (!entry.empty()) {
-            found.push(entry);
-        }
-        rest.remove_prefix(std::min(entry.size() + 1, rest.size()));
-    }
-    for (std::string_view rest = list.str(); !rest.empty();) {
-        const std::string_view part = before_first(rest, ',');
-        const std::string_view entry = stripped(part);
-        if (contains(entry, " ") && !contains(entry, cat(" ", contract::pod_prefix))) {
+        const std::string_view part = rest.substr(0, rest.find_first_of(separators));
+        if (const std::string_view entry = stripped(part); !entry.empty()) {
             found.push(entry);
         }
         rest.remove_prefix(std::min(part.size() + 1, rest.size()));
@@ -110,21 +103,40 @@ void Pods::sync(Value &filters, Value &replay) {
     subscribers_ = std::move(found);
 }
 
+// In a pod's topics, a space may separate two of them or belong to one. The pod's grants decide.
+Value Pods::topics_of(const Value &pod) const {
+    const auto is_allowed = [&](std::string_view topic) {
+        return consume(topic, contract::pod_prefix) && is_granted(pod, topic, false);
+    };
+    Value found;
+    for (const Value &entry : entries_of(api::annotation(pod, names::ann_topics))) {
+        const std::string_view whole = entry.str();
+        const bool is_one_topic =
+            contains(whole, " ") && !contains(whole, cat(" ", contract::pod_prefix)) && is_allowed(whole);
+        if (is_one_topic) {
+            found.push(whole);
+        }
+        for (const Value &word : entries_of(entry, " ")) {
+            if (!is_one_topic || is_allowed(word.str())) {
+                found.push(word.str());
+            }
+        }
+    }
+    return found;
+}
+
 Value Pods::subscriber_of(const Value &pod, Value &filters, Value &replay) {
     const Value &known = subscribers_[api::key_of(pod)];
     const Value &before = is_or_was(pod, known["uid"].str()) ? known : Value::none();
     const Value &container = pod.at("status.containerStatuses").item(0);
     const bool is_running = container["state"].has("running");
     Value granted, denied;
-    for (const Value &entry : entries_of(api::annotation(pod, names::ann_topics))) {
+    for (const Value &entry : topics_of(pod)) {
         std::string_view filter = entry.str();
         if (!consume(filter, contract::pod_prefix)) {
             continue;
         }
         if (!is_granted(pod, filter, false)) {
-            if (contains(filter, " ")) { // it may be a list of topics
-                continue;
-            }
             denied.push(filter);
             if (!before["denied"].contains(filter)) {
                 deny(pod, filter, names::ann_mqtt_subscribe);

@@ -29,6 +29,7 @@ class Pods {
     bool is_open_to(std::string_view ns, std::string_view filter, bool publishes) const;
     bool is_granted(const Value &pod, std::string_view filter, bool publishes) const;
     void deny(const Value &pod, std::string_view filter, std::string_view grant);
+    Value topics_of(const Value &pod) const;
     Value subscriber_of(const Value &pod, Value &filters, Value &replay);
     async::Task<void> deliver(std::string key, std::string uid, std::string topic, std::string payload);
 

@@ -6,6 +6,12 @@ from typing import Any
 from kube32.contract import NAMES
 
 _BETWEEN = re.compile(r"[,\s]+")
+_ENTRY = re.compile(r"[^,\t\n\v\f\r]+")
+
+
+def entries_of(listed: str) -> list[str]:
+    """Splits a list of MQTT topics, which may contain spaces, but no comma or control character."""
+    return [entry for part in _ENTRY.findall(listed) if (entry := part.strip(" "))]
 
 
 def topics_of(annotations: dict[str, Any]) -> list[str]:

@@ -1,7 +1,6 @@
 """Pods' events on topics that start with "mqtt.", and their grants."""
 
 import asyncio
-import re
 import time
 from dataclasses import dataclass, field
 from functools import partial
@@ -22,6 +21,7 @@ from kube32.model.objects import (
     node_of,
     uid_of,
 )
+from kube32.model.topics import entries_of
 from kube32.mqtt.courier import Courier
 from kube32.mqtt.devices import first_container
 from kube32.mqtt.filters import covers, is_filter, is_topic, starts_with_wildcard
@@ -35,16 +35,6 @@ _DENIED = EventText(WORDS["event_denied"], "Warning", "{message}")
 def subscribes(pod: Obj) -> bool:
     """Whether a change of this pod may change the subscriptions."""
     return PREFIX in (annotation(pod, NAMES.ann_topics) or "")
-
-
-def _entries(listed: str | None) -> list[str]:
-    return re.findall(r"[^,\s]+", listed or "", re.ASCII)
-
-
-def _spaced_entries(listed: str | None) -> list[str]:
-    """A space may also belong to a topic, so what stands between two commas counts as a whole too."""
-    parts = (part.strip(" \t\r\n") for part in (listed or "").split(","))
-    return [part for part in parts if " " in part and f" {PREFIX}" not in part]
 
 
 def _is_or_was(pod: Obj, uid: str) -> bool:
@@ -94,8 +84,9 @@ class Pods:
 
     def _is_granted(self, pod: Obj, pattern: str, *, publishes: bool) -> bool:
         def is_in(grants: str | None) -> bool:
-            listed = _entries(grants) + _spaced_entries(grants)
-            return any(is_filter(grant) and self._reaches(grant, pattern) for grant in listed)
+            return any(
+                is_filter(grant) and self._reaches(grant, pattern) for grant in entries_of(grants or "")
+            )
 
         name = NAMES.ann_mqtt_publish if publishes else NAMES.ann_mqtt_subscribe
         ceiling = annotation(self._courier.get("Namespace", namespace_of(pod)), name)
@@ -127,17 +118,29 @@ class Pods:
             if subscribes(pod) and not is_finished(pod)
         }
 
+    def _topics_of(self, pod: Obj) -> list[str]:
+        """In a pod's topics, a space may separate two of them or belong to one. The pod's grants decide."""
+
+        def is_allowed(topic: str) -> bool:
+            pattern = topic.removeprefix(PREFIX)
+            return pattern != topic and self._is_granted(pod, pattern, publishes=False)
+
+        found = []
+        for entry in entries_of(annotation(pod, NAMES.ann_topics) or ""):
+            words = entry.split(" ")
+            if len(words) > 1 and f" {PREFIX}" not in entry and is_allowed(entry):
+                words = [entry, *filter(is_allowed, words)]
+            found += words
+        return found
+
     def _subscriber_of(self, pod: Obj, filters: list[str], replay: list[str]) -> _Subscriber:
         before = self._subscribers.get("/".join(key_of(pod)))
         if before is None or not _is_or_was(pod, before.uid):
             before = _Subscriber()
         now = _Subscriber(uid_of(pod), before.run, before.retained_until_s)
-        listed, container = annotation(pod, NAMES.ann_topics), first_container(pod)
-        topics = _entries(listed) + _spaced_entries(listed)
+        topics, container = self._topics_of(pod), first_container(pod)
         for pattern in (topic.removeprefix(PREFIX) for topic in topics if topic.startswith(PREFIX)):
             if not self._is_granted(pod, pattern, publishes=False):
-                if " " in pattern:  # it may be a list of topics
-                    continue
                 now.denied.append(pattern)
                 if pattern not in before.denied:
                     self._deny(pod, pattern, NAMES.ann_mqtt_subscribe)

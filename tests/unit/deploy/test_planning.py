@@ -71,6 +71,13 @@ def test_permissions_follow_the_code(project):
     }
 
 
+def test_a_topic_with_spaces_is_granted_whole(project):
+    main = "from kube32 import mqtt\nmqtt.subscribe('z/Front Door'), mqtt.publish('z/Hall lamp/set', 1)"
+    annotations, _ = template_of(project(main))
+    grants = annotations[NAMES.ann_mqtt_subscribe], annotations[NAMES.ann_mqtt_publish]
+    assert grants == ("z/Front Door", "z/Hall lamp/set")
+
+
 def test_an_earlier_option_gives_the_same_wiring_as_a_new_one(project):
     folder = project("import machine, os\nmachine.I2C(0, os.getenv('A'), os.getenv('B'))")
     plan = pods.planned(folder, "", PodFlags())

@@ -1,6 +1,7 @@
 """The MQTT bridge, against mosquitto: Devices, Home Assistant's discovery, pods, and a broker that fails."""
 
 import asyncio
+from urllib.parse import quote
 
 import orjson
 
@@ -111,14 +112,17 @@ async def wiped_broker(site: Site) -> None:
 
 @with_broker(pods=1)
 async def pod_messages(site: Site) -> None:
-    """They are not retained, and a subscription may contain spaces."""
-    client, door, alarm = await site.client(), "home/Front Door", "home/alarm"
+    """They are not retained, and a grant for a topic with spaces does not cover its words."""
+    client, door, alarm = await site.client(), "home/Front Door", "home/alarm siren"
     await site.connect()
-    await site.pod("guard", f"mqtt.{door}, mqtt.a mqtt.b", subscribe=f"{door}, a b", publish=alarm)
+    await site.pod("guard", f"mqtt.{door}, mqtt.a mqtt.b", subscribe=f"{door}, a\nb", publish=alarm)
     status = await site.status("the subscriptions", lambda status: "a" in status["subscriptions"])
-    site.s.expect("subscribed topics", {door, "a", "b"} - {*status["subscriptions"]}, set())
-    await site.post("guard", alarm, "armed")
+    site.s.expect("subscribed topics", sorted(status["subscriptions"]), ["a", "b", door])
+    for word in alarm.split():
+        await site.post("guard", word, "refused")
+    await site.post("guard", quote(alarm), "armed")
     await site.sees(client, alarm, "armed")
+    site.s.expect("messages on a word of the grant", [*map(client.payloads, alarm.split())], [[], []])
     site.s.expect("retained topics", [*await site.retained()], [STATUS])
     await client.publish(door, "open")
     site.s.expect("topic", (await site.heard("guard", "open"))["events"][0]["topic"], f"mqtt.{door}")
@@ -281,7 +285,7 @@ async def grants(site: Site) -> None:
     await site.pod(
         "narrow",
         f"mqtt.home/door,mqtt.home/#,mqtt.{site.base}/+/set",
-        subscribe="home/door kube32/#",
+        subscribe="home/door, kube32/#",
         publish="home/+/alarm, kube32/#, homeassistant/#, $SYS/#",
     )
     await site.status("the subscriptions", lambda status: status["subscriptions"] == ["#"])

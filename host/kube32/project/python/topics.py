@@ -1,5 +1,7 @@
 """Grants a Python pod the topics that its code names, and warns of each topic that the code computes."""
 
+from collections.abc import Iterable
+
 from kube32.console.findings import Finding
 from kube32.contract import NAMES
 from kube32.model import topics
@@ -14,15 +16,20 @@ _INPUTS = "inputs"
 def grant(annotations: Obj, needs: Needs) -> None:
     """Adds the known topics to the pod's annotations."""
     _add(annotations, NAMES.ann_topics, needs.topics)
-    of_mqtt = {
-        topic.removeprefix(_MQTT) for topic in topics.topics_of(annotations) if topic.startswith(_MQTT)
-    }
-    _add(annotations, NAMES.ann_mqtt_subscribe, of_mqtt)
+    _add(annotations, NAMES.ann_mqtt_subscribe, _of_mqtt(needs.topics))
+    granted = {_MQTT + topic for topic in _listed(annotations, NAMES.ann_mqtt_subscribe)}
+    # The user may have listed further topics. Spaces separate those, unless the whole entry has a grant.
+    rest = (entry for entry in _listed(annotations, NAMES.ann_topics) if entry not in granted)
+    _add(annotations, NAMES.ann_mqtt_subscribe, _of_mqtt(word for entry in rest for word in entry.split()))
     _add(annotations, NAMES.ann_mqtt_publish, needs.mqtt_topics)
 
 
+def _of_mqtt(names: Iterable[str]) -> set[str]:
+    return {name.removeprefix(_MQTT) for name in names if name.startswith(_MQTT)}
+
+
 def _listed(annotations: Obj, key: str) -> list[str]:
-    return [topic.strip() for topic in str(annotations.get(key, "")).split(",") if topic.strip()]
+    return topics.entries_of(str(annotations.get(key, "")))
 
 
 def _add(annotations: Obj, key: str, wanted: set[str]) -> None:
