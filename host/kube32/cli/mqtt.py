@@ -31,7 +31,8 @@ def mqtt() -> None:
     "name",
     default="",
     metavar="NAME",
-    help="The cluster's name in topics (default: the previous setting, or the control plane's node name).",
+    help="The cluster's name in topics (default: the previous setting, or the control plane's node name "
+    "with a suffix that is unique to the cluster).",
 )
 @click.option(
     "--discovery-prefix",

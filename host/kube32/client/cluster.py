@@ -13,6 +13,8 @@ from kube32.client.kubeconfig import ClusterAccess, load_kubeconfig
 from kube32.client.transport import TransportError
 from kube32.console.errors import UserError
 from kube32.console.findings import Findings
+from kube32.contract import NAMES
+from kube32.model.join_secrets import ca_fingerprint
 from kube32.model.objects import Obj
 
 T = TypeVar("T")
@@ -53,6 +55,12 @@ class Cluster:
         from kube32.client import window  # slow to import
 
         return replace(self, version=await window.check_control_plane(self.client))
+
+    async def identity(self) -> str:
+        """The fingerprint of its CA, which a restore keeps. Raises ApiError or OSError."""
+        async with await self.client.raw("GET", NAMES.path_ca) as response:
+            await self.client.check(response)
+            return ca_fingerprint((await response.read()).decode())
 
     async def found(self, kind: str, name: str) -> Obj | None:
         """The object, None if there is none."""

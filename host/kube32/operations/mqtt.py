@@ -26,6 +26,7 @@ _SECRET = ("Secret", WORDS["secret_name"], WORDS["secret_namespace"])
 # It changes the Secret even if the settings are the same, so that the control plane tries again at once.
 _ATTEMPT = "cli.kube32.io/attempt"
 _WAIT_S = 60
+_SUFFIX_DIGITS = 6
 _CA_BYTES = 1 << 20
 
 
@@ -56,7 +57,7 @@ async def set_broker(cluster: Cluster, flags: ConnectFlags) -> int:
     _check(data)
     was_connected = (await _status(cluster)).get("connected")
     before = data_of(await cluster.client.find(*_SECRET) or {})
-    data["cluster"] = flags.cluster or before.get("cluster") or await _control_plane_name(cluster)
+    data["cluster"] = flags.cluster or (Settings.read(before).cluster if before else await _new_name(cluster))
     data["discovery-prefix"] = flags.discovery_prefix or before.get("discovery-prefix", "")
     if flags.username:
         data["password"] = _password(flags.username, from_stdin=flags.password_stdin)
@@ -123,9 +124,12 @@ def _prompt(read: Callable[[str], str], question: str) -> str:
         signal.signal(signal.SIGINT, handler)
 
 
-async def _control_plane_name(cluster: Cluster) -> str:
+async def _new_name(cluster: Cluster) -> str:
+    """Node names repeat, and clusters with one name would remove each other's entities and share their commands."""
     nodes = (await cluster.client.list("Node", label_selector=NAMES.label_control_plane)).items
-    return name_of(nodes[0]).replace(".", "-")[: BOUNDS["name_bytes"]] if nodes else WORDS["default_cluster"]
+    node = name_of(nodes[0]).replace(".", "-") if nodes else WORDS["default_cluster"]
+    suffix = f"-{(await cluster.identity())[:_SUFFIX_DIGITS]}"
+    return node[: BOUNDS["name_bytes"] - len(suffix)] + suffix
 
 
 async def _store(cluster: Cluster, data: dict[str, str]) -> str:

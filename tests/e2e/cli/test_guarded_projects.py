@@ -193,7 +193,16 @@ async def test_an_off_against_a_hold_is_refused_for_every_client(house, tmp_path
     broker, topics = Broker(tmp_path), "kube32/control/default/heater"
     await broker.start()
     try:
-        cli("mqtt", "connect", broker.url, "-u", USERNAME, "--password-stdin", stdin=broker.password)
+        cli(
+            "mqtt",
+            "connect",
+            broker.url,
+            "--cluster=control",
+            "-u",
+            USERNAME,
+            "--password-stdin",
+            stdin=broker.password,
+        )
         async with broker.client() as client:
             await until(lambda: f"{topics}/state" in client.latest)
             await client.publish(f"{topics}/set", "off")

@@ -13,6 +13,7 @@ import pytest
 from kube32.conformance.broker import USERNAME, Broker, find_mosquitto
 from kube32.contract import NAMES
 from kube32.contract.mqtt import BOUNDS
+from kube32.model.join_secrets import ca_fingerprint
 from tests.conftest import BIN, SimCluster, own_port
 from tests.patience import PATIENCE_S
 from tests.support.waiting import until
@@ -68,8 +69,9 @@ async def test_connect_status_and_disconnect(lab, broker, tmp_path):
     assert "NotAuthorized" in lab.cli("mqtt", "status", code=1)
 
     async with broker.client() as client:
-        assert "under kube32/control/" in connect(lab, broker)
-        await until(lambda: client.latest == {"kube32/control/status": "online"})
+        base = f"kube32/control-{ca_fingerprint(lab.http('GET', '/cacerts')[2].decode())[:6]}/"
+        assert f"under {base}" in connect(lab, broker)
+        await until(lambda: client.latest == {f"{base}status": "online"})
         (tmp_path / "ca.pem").write_text((tmp_path / "server.pem").read_text())  # it has the key too
         connect(lab, broker, "--ca", str(tmp_path / "ca.pem"), "--cluster", "house", url=broker.tls_url)
         await until(lambda: client.latest == {"kube32/house/status": "online"})

@@ -140,7 +140,16 @@ def test_twenty_devices_keep_the_heap_level_and_write_no_reading_to_flash(blank,
     for name in WORKERS:
         hardware = ("--hardware", "devkit", "--sim-i2c", "bme688,miniscale,rfid")
         blank.board(name, "--profile", "board-psram", *hardware, keeps=True)
-    blank.cli("mqtt", "connect", broker.url, "-u", USERNAME, "--password-stdin", stdin=broker.password)
+    blank.cli(
+        "mqtt",
+        "connect",
+        broker.url,
+        "--cluster=control",
+        "-u",
+        USERNAME,
+        "--password-stdin",
+        stdin=broker.password,
+    )
     with closing(Home(blank, broker)) as home:
         for name, spec in SPECS.items():
             home.ask("POST", DEVICES, {"metadata": {"name": name}, "spec": spec})
