@@ -43,9 +43,7 @@ def everything(cluster):
 
 
 @pytest.mark.tier("nightly")
-def test_the_next_run_undoes_a_killed_run_but_not_a_live_one_or_a_users_cordon(
-    own_cluster, tmp_path, monkeypatch
-):
+def test_the_next_run_undoes_a_killed_run_but_not_a_live_one_or_a_cordon(own_cluster, tmp_path, monkeypatch):
     cluster, temporary = own_cluster, tmp_path / "tmp"
     temporary.mkdir()
     monkeypatch.setenv("TMPDIR", str(temporary))
@@ -69,8 +67,12 @@ def test_the_next_run_undoes_a_killed_run_but_not_a_live_one_or_a_users_cordon(
         finally:
             killed.send_signal(signal.SIGKILL)
     cluster.until("the reference ends", lambda: not processes_in(temporary))
-    output = cluster.cli("conformance", "--strict", "--only=outputs/commands-and-time-limits")
-    assert "Removing what the killed run" in output and "1 matching" in output
+    output = cluster.cli("conformance", "--only=store/versions", code=1)
+    assert "Removing what the killed run" in output
+    assert "may have cordoned node tiny" in output and "may have cordoned node spare" not in output
+    cluster.kubectl("uncordon", "tiny")
+    cluster.until("the taints are gone", lambda: not cluster.get("node", "tiny")["spec"].get("taints"))
+    assert "1 matching" in cluster.cli("conformance", "--strict", "--only=outputs/commands-and-time-limits")
     assert everything(cluster) == before
     assert not list(temporary.glob("kube32-conformance-*"))
 

@@ -14,15 +14,15 @@ _CHANGED = {"labels": ["disk"], "annotations": ["example.com/room", NAMES.ann_in
 _TAINT = "example.com/only"
 
 
-async def restore_afterwards(s: Session, name: str, *, cordons: bool = True) -> None:
+async def restore_afterwards(s: Session, name: str) -> None:
     """After the scenario a schedulable node gets its labels and annotations back, and is schedulable again.
 
-    A later run undoes less, because the user may have changed the node since: only what scenarios change, and a
-    cordon only if this scenario `cordons` the node.
+    A later run undoes less, because the user may have changed the node since: only what scenarios change. It leaves
+    a cordon, because the user may have drained the node meanwhile, which does not change one that is cordoned.
     """
     before, path = metadata_of(await s.get("Node", name)), s.path("Node", name)
     changed = {key: {one: before.get(key, {}).get(one) for one in names} for key, names in _CHANGED.items()}
-    s._note_undo("PATCH", path, {"metadata": changed, "spec": {"unschedulable": None} if cordons else {}})
+    s._note_undo("PATCH", path, {"metadata": changed})
     is_own_taint = {"op": "test", "path": "/spec/taints/0/key", "value": _TAINT}
     s._note_undo("PATCH", path, [is_own_taint, {"op": "remove", "path": "/spec/taints/0"}])
 

@@ -124,6 +124,7 @@ async def _undo(s: Session, run: str) -> None:
     for kind in ("ConfigMap", "Secret"):
         for obj in (await s.call("GET", f"{_path(kind)}?labelSelector={RUN_LABEL}={run}"))["items"]:
             await s.send("DELETE", _path(kind, name_of(obj)))
+    await _list_cordons(s, requests)
     await _delete_stranded_pods(s, run)
     await _delete_named(s, run)
     await _delete_unused_modules(s, modules)
@@ -153,6 +154,18 @@ def _list_left(run: str, requests: list[Undo], modules: list[str]) -> None:
     for method, path, body in requests:
         line = f"{method} {path} {'' if body is None else body}".rstrip()
         print(f"    {line[:_SHOWN_CHARS].encode('unicode_escape').decode()}", flush=True)
+
+
+async def _list_cordons(s: Session, requests: list[Undo]) -> None:
+    """Nothing shows whether the cordon of a node that the run has changed is also the user's."""
+    changed = {one.path for one in requests}
+    for node in await s.items("Node"):
+        name = name_of(node)
+        if spec_of(node).get("unschedulable") and s.path("Node", name) in changed:
+            print(
+                f"Note: the run may have cordoned node {name}; unless you need that: kubectl uncordon {name}",
+                flush=True,
+            )
 
 
 async def _delete_stranded_pods(s: Session, run: str) -> None:

@@ -82,7 +82,7 @@ async def periodic_checkpoints(s: Session) -> None:
 async def faster_node(s: Session) -> None:
     first, second = s.nodes[:2]
     for name in s.nodes:
-        await nodes.restore_afterwards(s, name, cordons=False)
+        await nodes.restore_afterwards(s, name)
         await nodes.set_speed(s, name, 19 if name == second else 10)
     s.undo_with("DELETE", s.path("Pod"))
     await pods.run_pod(s, "swift", _FASTEST)
@@ -109,7 +109,7 @@ async def faster_node_joins_and_leaves(s: Session) -> None:
     """When it stops, the pod goes to the fastest of the nodes that it may run on, despite the cooldown."""
     speeds = dict.fromkeys(s.nodes, 10**6) | {s.nodes[0]: 2, s.nodes[1]: 3}
     for name, mops in speeds.items():
-        await nodes.restore_afterwards(s, name, cordons=False)
+        await nodes.restore_afterwards(s, name)
         await nodes.set_speed(s, name, mops)
     s.undo_with("DELETE", s.path("Pod"))
     allowed = pods.on_nodes(*s.nodes[:2], s.namespace)  # the worker's name

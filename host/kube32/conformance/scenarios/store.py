@@ -245,7 +245,7 @@ async def power_loss(s: Session) -> None:
 async def _start_cooldown(s: Session) -> None:
     """Leaves a pod on the second node that may not migrate automatically for ten minutes, or until a restart."""
     for name in s.nodes[:2]:
-        await nodes.restore_afterwards(s, name, cordons=False)
+        await nodes.restore_afterwards(s, name)
     s.undo_with("DELETE", s.path("Pod"))
     await pods.run_pod(
         s,
