@@ -162,7 +162,8 @@ def stop(cluster: ClusterFolder, tell: Callable[[str], None], *, saves: bool = T
     while cluster.pid() == pid or processes.blocks_its_files(pid):
         if time.monotonic() > end:
             raise UserError(
-                f"cluster {cluster.name} did not stop; {shell.kill(pid)} terminates it without saving its pods"
+                f"cluster {cluster.name} did not stop yet, and keeps trying; "
+                f"{shell.kill(pid)} terminates it without saving its pods"
             )
         time.sleep(_LOOK_S)
         begin = _pass_on(cluster, begin, tell)

@@ -1,18 +1,20 @@
 """What a process does between the signal and its end, so that its pods go on: elsewhere, or at the next start."""
 
 import asyncio
+import os
 import sys
 from collections.abc import AsyncIterator, Sequence
 from contextlib import asynccontextmanager
 
 from kube32.client.api import ApiError
 from kube32.console.messages import SIM
-from kube32.contract import CONSTANTS, Limits, resource_of, text
+from kube32.contract import Limits, resource_of
 from kube32.kubelet.node.departure import Departure
 from kube32.model.checkpoints import phase_of
 from kube32.model.objects import status_of
 from kube32.sim.node import SimNode
 from kube32.store import Store
+from kube32.system import shell
 
 _MOVES_S = 15.0
 _LOOK_S = 0.05
@@ -81,21 +83,21 @@ async def hand_in(nodes: Sequence[SimNode]) -> None:
 
 
 class _Room:
-    """Gives the user some time to make room on a full disk: without it the pods of a node would lose their state."""
+    """Waits until the user frees disk space or kills the process, because pods would otherwise lose their state."""
 
     def __init__(self) -> None:
-        # Less than what `kube32-sim stop` and most service managers wait for the end.
-        self._left = round(CONSTANTS.save_room_ms / 1000 / _ROOM_LOOK_S)
         self._told = False
 
     async def __call__(self, pods: list[str]) -> bool:
         if not self._told:
             self._told = True
             names = f"{', '.join(pods[:_NAMED])}{' and others' if len(pods) > _NAMED else ''}"
-            _say(text.statuses.disk_full(pod=names, seconds=CONSTANTS.save_room_ms // 1000))
-        self._left -= 1
+            _say(
+                f"the disk is full: pod {names} cannot be saved. Waiting until you free disk space; "
+                f"{shell.kill(os.getpid())} discards its state"
+            )
         await asyncio.sleep(_ROOM_LOOK_S)
-        return self._left > 0
+        return True
 
 
 @asynccontextmanager
