@@ -1,8 +1,13 @@
 """Starts and stops the boards and workers of a background cluster."""
 
+import asyncio
 from collections.abc import Mapping, Sequence
+from http import HTTPStatus
 
+from kube32.client.api import ApiError
+from kube32.client.kubeconfig import KubeconfigError
 from kube32.console.errors import UserError
+from kube32.contract import NODE_CREDENTIALS_PATH
 from kube32.sim import background, boards, qemu, simulated_boards
 from kube32.sim.clusters import ClusterFolder, Record
 from kube32.sim.options import check_name
@@ -19,9 +24,10 @@ def start_boards(
 
     New boards that have one of the `images` run in QEMU. With `plain`, those without PSRAM join in plaintext.
     """
-    _restart_at_new_address(cluster)
-    _start_simulated_workers(cluster)
-    _start_simulated_boards(cluster)
+    removed = _removed_members(cluster)
+    _restart_at_new_address(cluster, removed)
+    _start_simulated_workers(cluster, removed)
+    _start_simulated_boards(cluster, removed)
     there = {one.name: one for one in cluster.boards() if is_board(one)}
     for place, kind in enumerate(wanted):
         number = wanted[:place].count(kind) + 1
@@ -48,6 +54,8 @@ def start_boards(
         start_node(one, new, plain)
         _tell_board(one, new)
     for one in there.values():
+        if one.name in removed:
+            continue
         record = one.record
         if record is not None and not one.runs:
             record.join = cluster.server
@@ -97,11 +105,53 @@ def is_board(member: ClusterFolder) -> bool:
     return bool(record and record.board)
 
 
-def _restart_at_new_address(cluster: ClusterFolder) -> None:
+def _removed_members(cluster: ClusterFolder) -> set[str]:
+    """Names and returns the members whose credential the cluster no longer has.
+
+    They read the cluster's current join token, so a start would add them again. Raises UserError.
+    """
+    starting = [
+        member.name
+        for member in cluster.boards()
+        if (record := member.record) and (not member.runs or record.join != cluster.server)
+    ]
+    try:
+        removed = asyncio.run(_without_credential(cluster, starting)) if starting else []
+    except (ApiError, OSError, KubeconfigError) as error:
+        raise UserError(
+            f"cannot start the nodes of {cluster.name}: {error}; repeat kube32-sim start {cluster.name}"
+        ) from None
+    for name in removed:
+        print(
+            f"Node {name} is no longer in the cluster, and is not started. To add it again: kube32-sim start {name}. "
+            f"To delete its data: kube32-sim rm {name}"
+        )
+    return set(removed)
+
+
+async def _without_credential(cluster: ClusterFolder, names: list[str]) -> list[str]:
+    from kube32.client.connect import connect  # slow to import
+
+    client, _ = connect(cluster.path / "kubeconfig")
+    found = []
+    try:
+        for name in names:
+            path = NODE_CREDENTIALS_PATH.format(node=name)
+            async with await client.raw("DELETE", path, query={"dryRun": "All"}) as response:
+                if response.status == HTTPStatus.NOT_FOUND:
+                    found.append(name)
+                else:
+                    await client.check(response)
+    finally:
+        await client.transport.close()
+    return found
+
+
+def _restart_at_new_address(cluster: ClusterFolder, removed: set[str]) -> None:
     """Restarts the running workers and boards that still call an earlier address of the API server."""
     for member in cluster.boards():
         record = member.record
-        if record is None or record.join == cluster.server or not member.runs:
+        if record is None or record.join == cluster.server or not member.runs or member.name in removed:
             continue
         print(f"Restarting {member.name}, because the API server has moved to {cluster.server}.", flush=True)
         background.stop(member, print)
@@ -109,7 +159,7 @@ def _restart_at_new_address(cluster: ClusterFolder) -> None:
         start_node(member, record)
 
 
-def _start_simulated_workers(cluster: ClusterFolder) -> None:
+def _start_simulated_workers(cluster: ClusterFolder, removed: set[str]) -> None:
     """The firmware is a single node, so each further one of --nodes is a process of its own."""
     record = cluster.record
     if record is None or not record.control_plane:
@@ -120,12 +170,14 @@ def _start_simulated_workers(cluster: ClusterFolder) -> None:
             raise UserError(
                 f"{worker.path} already exists and is not a node of {cluster.name}; see kube32-sim ls"
             )
-        if not worker.runs:
+        if not worker.runs and worker.name not in removed:
             start_node(worker, Record(1, join=cluster.server, cluster=cluster.name))
 
 
-def _start_simulated_boards(cluster: ClusterFolder) -> None:
+def _start_simulated_boards(cluster: ClusterFolder, removed: set[str]) -> None:
     for member in cluster.boards():
+        if member.name in removed:
+            continue
         record = member.record
         if record and (board := simulated_boards.board_of(record)) and not member.runs:
             record.join = cluster.server

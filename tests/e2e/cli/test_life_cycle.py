@@ -141,6 +141,18 @@ def test_a_cluster_gets_a_board_that_nobody_has_to_own(home: Home) -> None:
     assert not list((home.folder / ".kube32").iterdir())
 
 
+@pytest.mark.parametrize("control_plane", [(), ("--control-plane", "devkit")], ids=["simulator", "firmware"])
+def test_a_removed_node_joins_again_only_when_it_is_started_by_name(home: Home, control_plane) -> None:
+    home.sim("up", "desk", "--board", "native", *control_plane)
+    home.type("kube32-cli", "node", "remove", "desk-native")
+    home.sim("stop", "desk")
+    assert "Node desk-native is no longer in the cluster" in home.sim("start", "desk")
+    assert "desk-native" not in home.type("kubectl", "get", "nodes")
+    home.sim("start", "desk-native")
+    home.sim("stop", "desk")
+    assert "Started node desk-native" in home.sim("start", "desk")
+
+
 def test_a_board_of_an_earlier_release_keeps_its_files_and_pods(home: Home) -> None:
     home.sim("up", "desk", "--board", "native")
     home.type(

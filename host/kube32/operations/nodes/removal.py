@@ -90,11 +90,7 @@ async def remove(cluster: Cluster, name: str, *, drain: bool, timeout_s: float, 
             if planned == "Revoked"
             else "its join token had no expiry and was replaced"
         )
-        print(
-            f"{cause}: nodes that have yet to join need a new token from kube32-cli node invite\n"
-            "if kube32-sim runs this node, the node gets the new token and rejoins at its next start; "
-            f"to prevent that: kube32-sim rm {name}"
-        )
+        print(f"{cause}: nodes that have yet to join need a new token from kube32-cli node invite")
 
 
 async def _revoke(cluster: Cluster, name: str, *, dry_run: bool) -> str | None:
