@@ -1,6 +1,7 @@
 """Hides the user's Kube32 settings, with which tests would change or delete that user's real clusters."""
 
 import os
+import tempfile
 
 SETTINGS = (
     "KUBE32_BOARDS",
@@ -17,6 +18,9 @@ SETTINGS = (
 )
 
 
-def pytest_configure():
+def pytest_configure(config):
+    state = tempfile.TemporaryDirectory(prefix="kube32-state-", ignore_cleanup_errors=True)
+    config.add_cleanup(state.cleanup)
+    os.environ["XDG_STATE_HOME"] = state.name
     for name in SETTINGS:
         os.environ.pop(name, None)

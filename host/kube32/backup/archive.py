@@ -71,6 +71,7 @@ class Writer:
             "format": FORMAT,
             "version": VERSION,
             "created": source.created,
+            "createdMs": source.created_ms,
             "controlPlane": source.control_plane,
             "ownNodes": source.own_nodes,
             "server": source.server,
@@ -222,6 +223,7 @@ def source_of(manifest: Obj) -> Source:
         "mdnsName": mdns_name == "" or _is_name(mdns_name),
         "revision": _is_number(manifest.get("revision"), _MOST_REVISION),
         "created": _is_number(manifest.get("created"), _YEAR_9999_S),
+        "createdMs": _is_number(manifest.get("createdMs", 0), 1000 * _YEAR_9999_S),
     }
     for name, is_valid in valid.items():
         if not is_valid:
@@ -233,7 +235,7 @@ def source_of(manifest: Obj) -> Source:
         manifest["plainPort"],
         manifest["mdnsName"],
         manifest["revision"],
-        manifest["created"],
+        manifest.get("createdMs", 1000 * manifest["created"]),
     )
 
 

@@ -62,13 +62,13 @@ async def save(
 
     `read_states` returns the saved state of a node, or None if the node cannot send it.
     """
-    created = int(time.time())
+    created_ms = time.time_ns() // 1_000_000
     records = _Records(chunks)
     name, data = await records.next()
     if name != "cluster":
         raise BackupError("the response is not a backup stream")
     facts = archive.parsed(data, "the description of the cluster")
-    source = _source(facts, server, created)
+    source = _source(facts, server, created_ms)
     secrets = credentials.normalized(facts.get("credentials") or {})
     objects = {}
     with archive.writing(file) as writer:
@@ -88,9 +88,14 @@ async def save(
     return Backup(source, secrets, objects, writer.module_sizes, lambda _: b"", writer.states)
 
 
-def _source(facts: Obj, server: str, created: int) -> Source:
+def _source(facts: Obj, server: str, created_ms: int) -> Source:
     port = str(facts.get("plain")).rpartition(":")[2]
-    more = {"server": server, "created": created, "mdnsName": facts.get("mdns")}
+    more = {
+        "server": server,
+        "created": created_ms // 1000,
+        "createdMs": created_ms,
+        "mdnsName": facts.get("mdns"),
+    }
     return archive.source_of({**facts, **more, "plainPort": int(port) if port.isdecimal() else 0})
 
 

@@ -21,7 +21,7 @@ class BackupError(UserError):
 
 @dataclass(frozen=True, slots=True)
 class Source:
-    """The control plane of which a backup was made. `created` is Unix time; `plain_port` is 0 if disabled."""
+    """The control plane of which a backup was made. `created_ms` is Unix time; `plain_port` is 0 if disabled."""
 
     control_plane: str
     own_nodes: tuple[str, ...]
@@ -29,7 +29,12 @@ class Source:
     plain_port: int
     mdns_name: str
     revision: int
-    created: int
+    created_ms: int
+
+    @property
+    def created(self) -> int:
+        """In seconds."""
+        return self.created_ms // 1000
 
     @property
     def name(self) -> str:

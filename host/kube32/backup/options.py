@@ -28,7 +28,7 @@ def restore_options(command: F) -> F:
             multiple=True,
             metavar="node/NAME|user/NAME",
             help="Leave out the credential of a node or user that was removed after the backup; repeatable. "
-            "--replace does this for those that the replaced cluster has revoked.",
+            "Those that you removed on this computer, or that a replaced cluster has revoked, are always left out.",
         ),
         click.option(
             "--offline",

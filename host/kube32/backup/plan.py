@@ -67,11 +67,13 @@ def board_limits(psram_bytes: int) -> Limits:
 
 def prepare(backup: Backup, target: Target, choices: Choices) -> Plan:
     """Changes `backup` for the target. Raises BackupError if it does not fit, or if the cluster still runs."""
+    saved_nodes = dict(backup.credentials["nodes"])
     revoked, notes = revocations.carry_over(backup, target.credential_files, target.used_revision)
     for word in revoked:
         _leave_out(backup, *word.split("/"))
         notes.append(f"{word} stays revoked, because the replaced cluster no longer accepts its credential")
-    notes += _revoke(backup, [word for word in choices.revoke if word not in revoked])
+    named = [word for word in choices.revoke if word not in revoked]
+    notes += _revoke(backup, [*revocations.logged(backup, saved_nodes), *named])
     notes += _hand_over_own_nodes(backup, target)
     if target.is_board:
         notes += _reduce_for_board(backup, choices)

@@ -1,11 +1,12 @@
-"""Reads the credentials of a cluster that a restore replaces, and finds those of the backup that it has revoked."""
+"""Finds the credentials of a backup that were revoked later: by the cluster that it replaces, or by this user."""
 
 from collections.abc import Mapping
 
 import orjson
 
-from kube32.backup import credentials
+from kube32.backup import credentials, revocation_log
 from kube32.backup.model import Backup, BackupError
+from kube32.model.join_secrets import ca_fingerprint
 from kube32.model.objects import Obj
 
 _BOARD_FOLDERS = {"nodes": "pki/nodes/", "users": "pki/users/", "revokedInvitations": "pki/revoked/"}
@@ -43,6 +44,18 @@ def carry_over(backup: Backup, files: Mapping[str, bytes], used_revision: int) -
     saved["revokedInvitations"] |= current["revokedInvitations"]
     saved["tokens"] |= current["tokens"]
     return [*(f"node/{name}" for name in nodes), *(f"user/{name}" for name in users)], []
+
+
+def logged(backup: Backup, saved_nodes: Obj) -> list[str]:
+    """The backup's credentials that this user has revoked since it was made. Raises BackupError.
+
+    `saved_nodes` are its nodes before `carry_over`, which gives one that has joined again its new credential.
+    """
+    secrets = backup.credentials
+    held = {f"user/{name}" for name in secrets["users"]}
+    held |= {f"node/{name}" for name, row in secrets["nodes"].items() if row == saved_nodes[name]}
+    fingerprint = ca_fingerprint(credentials.ca_certificate(secrets))
+    return [word for word in revocation_log.since(fingerprint, backup.source.created_ms) if word in held]
 
 
 def _proof(row: Obj | None) -> tuple[str, str] | None:

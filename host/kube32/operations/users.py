@@ -14,6 +14,7 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import NameOID
 
+from kube32.backup import revocation_log
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
 from kube32.client.kubeconfig import parse_kubeconfig, render_kubeconfig
@@ -22,6 +23,7 @@ from kube32.contract import CONSTANTS, NAMES, Resource, resource_of, text
 from kube32.contract.rbac import API_VERSION as RBAC_VERSION
 from kube32.contract.rbac import GROUP as RBAC
 from kube32.formats.text_files import TextError
+from kube32.model.join_secrets import ca_fingerprint
 from kube32.model.objects import Obj
 from kube32.net.hosts import https_url, is_loopback
 from kube32.system import shell
@@ -66,6 +68,8 @@ async def add(cluster: Cluster, flags: UserFlags) -> list[str]:
         "spec": spec,
     }
     issued = (await ask(cluster, "POST", PATH, body))["status"]
+    if issued.get("replaced"):
+        revocation_log.add(ca_fingerprint(issued["ca"]), f"user/{flags.name}", cluster.findings)
     if binding is not None:
         await _bind(cluster, flags.name, binding)
     config = _kubeconfig(await server_for_others(cluster), flags, key, issued)
@@ -100,7 +104,9 @@ async def listed(cluster: Cluster) -> list[Obj]:
 
 async def remove(cluster: Cluster, name: str) -> None:
     """Revokes the user's credential and the role from `user add`. Raises ApiError if there is no such user."""
+    identity = await cluster.identity()  # first, because users can remove themselves
     await ask(cluster, "DELETE", f"{PATH}/{name}")
+    revocation_log.add(identity, f"user/{name}", cluster.findings)
     await _unbind(cluster, name)
 
 

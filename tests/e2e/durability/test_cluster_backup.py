@@ -128,6 +128,26 @@ def test_a_restore_keeps_the_revocations_of_the_cluster_that_it_replaces(own_clu
 
 
 @pytest.mark.both_control_planes
+def test_a_restore_to_an_empty_target_keeps_this_users_revocations(own_cluster, tmp_path):
+    cluster, file = own_cluster, tmp_path / "cluster.backup"
+    api = Issuer(cluster)
+    join_token = api.permanent_join_token
+    nodes = [api.node(name, join_token)[0] for name in ("stays", "lost")]
+    user(api, "renewed")
+    users = [user(api, name) for name in ("removed", "replaced", "renewed")]
+    cluster.cli("backup", "create", str(file))
+    cluster.cli("user", "remove", "removed")
+    user(api, "replaced")
+    cluster.cli("node", "remove", "lost", "--no-drain")
+    lose_control_plane(cluster)
+
+    said = restore(cluster, file, cluster.control_plane_kind, "--offline")
+    assert [api.send(one, "GET", "/api")[0] for one in users] == [401, 401, 200]
+    assert [api.send(one, "GET", "/api")[0] for one in (*nodes, join_token)] == [200, 401, 401]
+    assert "node/lost is revoked" in said
+
+
+@pytest.mark.both_control_planes
 def test_an_edited_device_drives_the_pin_of_the_backup(own_cluster, tmp_path):
     def outputs():
         return {

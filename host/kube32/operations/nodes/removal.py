@@ -9,6 +9,7 @@ from urllib.parse import quote
 
 import orjson
 
+from kube32.backup import revocation_log
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
 from kube32.console.errors import UserError
@@ -71,7 +72,9 @@ async def remove(cluster: Cluster, name: str, *, drain: bool, timeout_s: float, 
             print(f"node {name} would be removed (dry run)")
             return
         # The credentials go first: with them, the node would register again.
+        identity = await cluster.identity()
         join_token = await _revoke(cluster, name, dry_run=False)
+        revocation_log.add(identity, f"node/{name}", cluster.findings)
         await removal.delete_objects(doomed)
     except BaseException:
         if not dry_run:
