@@ -201,7 +201,9 @@ def _read(archive: zipfile.ZipFile) -> Backup:
         raise BackupError("the list of modules has an invalid digest")
     sizes = {digest: len(_module(archive, digest)) for digest in set(digests)}
     nodes = typed(manifest.get("savedStates", []), list, "the list of nodes with saved state")
-    states = {node: _states(archive, node) for node in source.own_nodes if node in nodes}
+    states = {
+        node: _states(archive, node) for node in (*source.own_nodes, *secrets["nodes"]) if node in nodes
+    }
     return Backup(source, secrets, objects, dict(sorted(sizes.items())), partial(_module, archive), states)
 
 

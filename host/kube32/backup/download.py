@@ -5,13 +5,14 @@ import hashlib
 import re
 import time
 from collections.abc import AsyncIterator, Awaitable, Callable
+from contextlib import suppress
 from typing import IO
 
 from kube32.backup import archive, credentials, states
 from kube32.backup.model import Backup, BackupError, Source, is_driver, listed, shown
 from kube32.contract import RESOURCES, STORED
 from kube32.model.checkpoints import has_data, is_backup, is_open, is_periodic
-from kube32.model.objects import Obj, has_started, is_finished, node_of, status_of
+from kube32.model.objects import Obj, has_started, is_finished, is_true, name_of, node_of, spec_of, status_of
 from kube32.model.state_records import StateRecord
 
 SILENCE_S = 60.0
@@ -81,11 +82,16 @@ async def save(
                 obj = archive.checked_object(name, archive.parsed(data, name))
                 if not (obj.get("kind") == "Checkpoint" and is_periodic(obj)):
                     objects[name] = obj
+        backup = Backup(source, secrets, objects, writer.module_sizes, lambda _: b"", writer.states)
         for node in source.own_nodes:
             if read_states and (saved := await read_states(node)) is not None:
                 writer.add_states(node, saved)
+        for node in (name_of(worker) for worker in backup.workers if is_true(worker, "Ready")):
+            with suppress(BackupError):  # `omissions` reports it, and the rest is still worth having
+                if read_states and (saved := await read_states(node)) is not None:
+                    writer.add_states(node, saved)
         writer.finish(source, secrets, objects)
-    return Backup(source, secrets, objects, writer.module_sizes, lambda _: b"", writer.states)
+    return backup
 
 
 def _source(facts: Obj, server: str, created_ms: int) -> Source:
@@ -97,6 +103,13 @@ def _source(facts: Obj, server: str, created_ms: int) -> Source:
         "mdnsName": facts.get("mdns"),
     }
     return archive.source_of({**facts, **more, "plainPort": int(port) if port.isdecimal() else 0})
+
+
+def _restores_level(device: Obj) -> bool:
+    """A node keeps the level of a built-in output apart from saved state, and has no endpoint for it."""
+    spec = spec_of(device)
+    is_built_in = not (spec.get("image") or spec.get("python"))
+    return is_built_in and (spec.get("config") or {}).get("restore") in (True, "true")
 
 
 def omissions(backup: Backup) -> list[str]:
@@ -115,6 +128,12 @@ def omissions(backup: Backup) -> list[str]:
             *filter(is_open, checkpoints)
         ],
         "the files of these PVCs are stored on their nodes and are not included": [*claims],
+        "the saved state of these workers is not included; repeat the backup while they are Ready": [
+            node for node in backup.workers if name_of(node) not in backup.states
+        ],
+        "the on or off state that these Devices restore is not included": [
+            *filter(_restores_level, backup.of_kind("Device").values())
+        ],
         "these pods run on the control plane, and their memory is not included": [
             pod
             for pod in pods

@@ -6,7 +6,7 @@ from typing import Any, TypeVar
 
 from kube32.console.errors import UserError
 from kube32.contract import limits_for, resource_of
-from kube32.model.objects import Obj, controller_of, namespace_of
+from kube32.model.objects import Obj, controller_of, name_of, namespace_of
 from kube32.model.state_records import StateRecord
 
 SIMULATOR, FIRMWARE = "simulator", "firmware"
@@ -46,7 +46,7 @@ class Source:
 class Backup:
     """`credentials` is described in credentials.py. `objects` are by store key, `module_sizes` by digest.
 
-    `states` has the saved state of the control plane's own nodes, by node. Backups before 0.4.0 have none.
+    `states` has the saved state of each node that could send it. Older backups lack that of workers, or all.
     """
 
     source: Source
@@ -55,6 +55,11 @@ class Backup:
     module_sizes: dict[str, int]
     read_module: Callable[[str], bytes]
     states: dict[str, list[StateRecord]] = field(default_factory=dict)
+
+    @property
+    def workers(self) -> list[Obj]:
+        """The Nodes that have joined the control plane."""
+        return [node for node in self.of_kind("Node").values() if name_of(node) in self.credentials["nodes"]]
 
     def of_kind(self, kind: str) -> dict[str, Obj]:
         """The objects of a built-in kind, by store key."""

@@ -84,7 +84,7 @@ def inspect(file: str, output: str) -> None:
         kinds = dict(sorted(Counter(str(obj.get("kind")) for obj in found.objects.values()).items()))
         created = f"{datetime.fromtimestamp(source.created, UTC):%Y-%m-%dT%H:%M:%SZ}"
         workers, users = (sorted(found.credentials[field]) for field in ("nodes", "users"))
-        saved = sorted(record.workload.path for records in found.states.values() for record in records)
+        saved = sorted({record.workload.path for records in found.states.values() for record in records})
         _print_warnings(download.omissions(found))
     facts = {"name": source.name, "controlPlane": source.control_plane, "server": source.server}
     if as_json:
@@ -162,6 +162,30 @@ def restore(
     program = ["k32node", "--control-plane"] if board else ["kube32-sim"]
     words = [*program, "--data-dir", str(data_dir), *startup.flags(planned)]
     print(f"To start it: {shell.join([*words, *(['--psram', str(psram_bytes)] if psram_bytes else [])])}")
+
+
+@backup.command("restore-state")
+@_file
+@click.argument("old", metavar="OLD")
+@click.option("--node", required=True, metavar="NEW", help="The node that replaces it.")
+@click.pass_context
+def restore_state(context: click.Context, file: str, old: str, node: str) -> None:
+    """Copy the saved state of the lost node OLD from a backup to another node.
+
+    Run it before you move the workloads there with kube32-cli deploy --node NEW --force.
+    """
+    from kube32.backup import archive
+    from kube32.operations import backups
+    from kube32.operations.names import plain_name
+
+    async def verb(cluster: Cluster) -> int:
+        with _refusals(), archive.opened(file) as found:
+            await backups.restore_states(
+                cluster, found, plain_name("Node", old), plain_name("Node", node), print
+            )
+        return 0
+
+    run_in_cluster(context.obj, verb)
 
 
 def _psram_of(name: str) -> int:

@@ -1,6 +1,7 @@
-"""Setpoints and totals on a control plane's own node, through a backup and its restore."""
+"""Setpoints and totals on a control plane and its workers, through a backup and its restore."""
 
 import json
+import signal
 import zipfile
 
 import pytest
@@ -96,3 +97,27 @@ def test_a_workers_total_outlasts_the_restore_of_a_backup_that_lacks_its_meter(
     cluster.until("the worker finds the meter deleted", lambda: has_state() is False)
     restore("right")
     assert house.readings("meter")["energy_kwh"] == 777
+
+
+def test_a_dead_workers_values_reach_its_replacement(own_cluster, tmp_path):
+    cluster, house, backup = own_cluster, House(own_cluster), str(tmp_path / "home.backup")
+    cluster.control_plane("control")
+    house.add_board("card")
+    house.add_board("spare")
+    lamp = {"driver": "switch", "pins": {"pin": 1}, "config": {"restore": True}}
+    folder = house.write("heating", {"lamp": lamp}, NUMBERS)
+    cluster.cli("deploy", folder, "--node", "card")
+    house.act("setpoint", action="set", value=27)
+    said = cluster.cli("backup", "create", backup, code=None)
+    assert "these Devices restore is not included: default/lamp" in said and "these workers" not in said
+    restore = ("backup", "restore-state", backup)
+    assert "would overwrite the values" in cluster.cli(*restore, "card", "--node=card", code=1)
+    assert "no saved state of node nowhere" in cluster.cli(*restore, "nowhere", "--node=spare", code=1)
+
+    cluster.processes["card"].stop(signal.SIGKILL)
+    said = cluster.cli("backup", "create", str(tmp_path / "later.backup"), code=None)
+    assert "these workers is not included; repeat the backup while they are Ready: card" in said
+    cluster.cli("node", "remove", "card", "--no-drain")
+    assert "default/devices/setpoint restored on node spare" in cluster.cli(*restore, "card", "--node=spare")
+    cluster.cli("deploy", folder, "--node", "spare", "--force")
+    assert house.readings("setpoint")["value"] == 27
