@@ -57,8 +57,9 @@ async def run(upstream: ApiClient, site: ApiClient, options: Options, started: C
         modules = ModuleCache(
             clusters.site_pods, clusters.site_owner, f"k8s-{options.name[:32]}", options.module_bytes
         )
-        pods = Pods(clusters, Copies(clusters, configs, modules), configs, options.address)
         clients = Clients(clusters, options.service_clients)
+        pods = Pods(clusters, Copies(clusters, configs, modules, clients), configs, options.address)
+        clients.policies.subscribe(pods.on_policy)
         services = Services(
             clusters, clients, options.address, options.service_address, options.service_ports
         )

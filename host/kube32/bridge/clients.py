@@ -22,10 +22,9 @@ def _networks_of(node: Obj) -> Iterator[Network]:
             yield ip_network(cidr, strict=False)
 
 
-def _admits_all(policy: Obj) -> bool:
-    return any(
-        not rule.get("from") and not rule.get("ports") for rule in spec_of(policy).get("ingress") or ()
-    )
+def _allows_all(policy: Obj, direction: str) -> bool:
+    rules, peers = spec_of(policy).get(direction.lower()) or (), "from" if direction == "Ingress" else "to"
+    return any(not rule.get(peers) and not rule.get("ports") for rule in rules)
 
 
 class Clients:
@@ -47,19 +46,21 @@ class Clients:
         source = ip_address(address)
         return any(source in network for network in self._networks)
 
-    def closing_policy(self, pod: Obj) -> str:
-        """The name of a NetworkPolicy that restricts the pod's clients, or "".
+    def closing_policy(self, pod: Obj, direction: str = "Ingress") -> str:
+        """The name of a NetworkPolicy that restricts the pod's Ingress or Egress, or "".
 
-        Kubernetes may replace a client's address with that of a node, so the bridge cannot apply such rules.
+        Kubernetes may replace a client's address with that of a node, so the bridge cannot apply ingress rules.
+        Egress rules are about Kubernetes' network, and their copies would widen the site's own policies.
         """
         selecting = [
             policy
             for policy in self.policies.items.values()
             if namespace_of(policy) == namespace_of(pod)
-            and "Ingress" in (spec_of(policy).get("policyTypes") or ())
+            and direction in (spec_of(policy).get("policyTypes") or ())
             and selects(spec_of(policy).get("podSelector") or {}, labels_of(pod))
         ]
-        return "" if any(map(_admits_all, selecting)) else min(map(name_of, selecting), default="")
+        is_open = any(_allows_all(policy, direction) for policy in selecting)
+        return "" if is_open else min(map(name_of, selecting), default="")
 
     def _on_node(self, _change: str, _node: Obj, _old: Obj | None) -> None:
         self._networks = None

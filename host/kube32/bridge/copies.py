@@ -8,6 +8,7 @@ from typing import TypeVar
 import orjson
 
 from kube32.bridge import names, translate
+from kube32.bridge.clients import Clients
 from kube32.bridge.clusters import Clusters
 from kube32.bridge.configs import Configs
 from kube32.bridge.translate import Refused
@@ -19,6 +20,7 @@ from kube32.model.objects import (
     annotation,
     containers,
     is_finished,
+    labels_of,
     name_of,
     namespace_of,
     spec_of,
@@ -52,10 +54,17 @@ def _refusals() -> Iterator[None]:
         raise Refused(f"{error}{hint if unreadable else ''}") from None
 
 
+def _marked(pod: Obj, *, is_closed: bool) -> Obj:
+    """The pod with the labels that its copy gets."""
+    labels = labels_of(pod) | ({names.NO_EGRESS: "true"} if is_closed else {})
+    return pod | {"metadata": pod["metadata"] | {"labels": labels}}
+
+
 class Copies:
     """Both methods raise Refused, ApiError (a conflict) or OSError."""
 
-    def __init__(self, clusters: Clusters, configs: Configs, modules: ModuleCache) -> None:
+    def __init__(self, clusters: Clusters, configs: Configs, modules: ModuleCache, clients: Clients) -> None:
+        self._clients = clients
         self._clusters = clusters
         self._site = clusters.site
         self._owner = clusters.site_owner
@@ -64,7 +73,8 @@ class Copies:
 
     async def create(self, pod: Obj) -> None:
         """Creates the copy."""
-        copy = translate.site_pod(pod, self._owner)
+        policy = self._clients.closing_policy(pod, "Egress")
+        copy = translate.site_pod(_marked(pod, is_closed=bool(policy)), self._owner)
         with _refusals():
             await self._owner.ensure(self._site, "Namespace", namespace_of(copy))
             answer = await self._with_capacity(lambda: self._dry_run(copy))
@@ -73,6 +83,8 @@ class Copies:
                 raise Refused(f"the site does not support these fields of the pod: {'; '.join(ignored)}")
             await self._resolve_images(pod, copy)
             await self._configs.provide(copy)
+            if policy:
+                await self._close_egress(pod, policy)
             await self._with_capacity(lambda: self._site.create("Pod", copy))
         if spec_of(pod).get("runtimeClassName") != names.RUNTIME_CLASS:
             warnings.append(
@@ -84,11 +96,29 @@ class Copies:
 
     async def update(self, pod: Obj, copy: Obj) -> None:
         """Applies changed labels, annotations, images and deadline."""
-        if patch := translate.changes(pod, copy, self._owner):
+        policy = self._clients.closing_policy(pod, "Egress")
+        if patch := translate.changes(_marked(pod, is_closed=bool(policy)), copy, self._owner):
             patch.setdefault("metadata", {})["uid"] = uid_of(copy)
             with _refusals():
+                if policy and names.NO_EGRESS not in labels_of(copy):
+                    await self._close_egress(pod, policy)
                 await self._resolve_images(pod, patch)
                 await self._site.patch("Pod", name_of(copy), patch, namespace_of(copy), type="strategic")
+
+    async def _close_egress(self, pod: Obj, policy: str) -> None:
+        """Gives the site a NetworkPolicy for the marked copies. It has no rules, so the site's own can add some."""
+        namespace = names.NAMESPACE_PREFIX + namespace_of(pod)
+        wanted = self._owner.new("NetworkPolicy", names.NO_EGRESS_POLICY, namespace)
+        wanted["spec"] = {
+            "podSelector": {"matchLabels": {names.NO_EGRESS: "true"}},
+            "policyTypes": ["Egress"],
+        }
+        await self._site.apply("NetworkPolicy", wanted, namespace, manager=names.COMPONENT)
+        message = (
+            f"the bridge cannot enforce the egress rules of NetworkPolicy {policy}, so the pod reaches only what a "
+            f"NetworkPolicy in the site's namespace {namespace} allows"
+        )
+        self._clusters.record(pod, "SiteEgressClosed", message)
 
     async def _with_capacity(self, create: Callable[[], Awaitable[T]]) -> T:
         """While a full site refuses, deletes the copies of finished pods, oldest first."""

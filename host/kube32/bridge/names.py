@@ -21,6 +21,9 @@ SOURCE = f"{PREFIX}source"
 POD = f"{PREFIX}pod"
 # Label of a copy that keeps running although Kubernetes has deleted the Node.
 ORPHAN = f"{PREFIX}orphan"
+# Label of a copy whose egress Kubernetes restricts, and the site's NetworkPolicy that selects it.
+NO_EGRESS = f"{PREFIX}no-egress"
+NO_EGRESS_POLICY = "kube32-bridge-no-egress"
 
 COMPONENT = "kube32-bridge"
 RUNTIME_CLASS = "kube32"

@@ -75,6 +75,12 @@ class Pods:
         self._site_events.subscribe(self._on_site_event, replay=False)
         await self._queue.run(self._reconcile, _WORKERS)
 
+    def on_policy(self, _change: str, policy: Obj, _old: Obj | None) -> None:
+        """A NetworkPolicy of Kubernetes may close or open the egress of the pods in its namespace."""
+        for key in self._clusters.pods.items:
+            if key[0] == namespace_of(policy):
+                self._queue.add(key)
+
     def _on_pod(self, change: str, pod: Obj, _old: Obj | None) -> None:
         if change == "DELETED":
             self._written.forget(uid_of(pod))
