@@ -19,6 +19,7 @@ from kube32.deploy import (
     guards,
     inventory,
     node_releases,
+    origins,
     owners,
     peer_checks,
     pushed_drivers,
@@ -73,6 +74,8 @@ async def _make(cluster: Cluster, wanted: Wanted, options: Options) -> Plan:
         renamed_nodes=wanted.renamed_nodes,
     )
     rules = wanted.rules_name = owners.name_for_rules(plan, wanted, wanted.rules) if wanted.rules else ""
+    if wanted.folder and not options.force:
+        origins.check(plan, wanted.folder)
     await workloads.complete(cluster, plan, wanted)
     if wanted.python_programs:
         from kube32.deploy import stored_choices  # slow to import

@@ -10,7 +10,7 @@ from kube32.client.cluster import Cluster
 from kube32.console.errors import UserError
 from kube32.console.findings import Severity
 from kube32.contract import NAMES
-from kube32.deploy import deploying, entity_checks, homing, inventory, lock, planning
+from kube32.deploy import deploying, entity_checks, homing, inventory, lock, origins, planning
 from kube32.deploy.actions import Report
 from kube32.deploy.page import address as page_address
 from kube32.deploy.plan import Options, Plan
@@ -83,6 +83,8 @@ async def applied(
         planned = await plan(cluster, wanted, options)
         async with restore.after_failure(cluster, planned):
             await deploying.carry_out(cluster, planned, report)
+            if wanted.folder:
+                await origins.record(cluster, planned, wanted.folder)
             for line in project_program.socket_summary(planned.program):
                 report(line)
             if planned.page:

@@ -76,6 +76,8 @@ def collect(
             _add_program(wanted, files, name, replace(flags, node=node or wanted.home))
     elif name or flags != PodFlags(node=flags.node):
         findings.report(UserError("only --node applies to a project with only Devices and rules"))
+    if not (name or files.value("name")) and wanted.project == device_file.name_for(source):
+        wanted.folder = source.resolve()
     output_settings.check(wanted, source, is_dry_run=is_dry_run)
     findings.extend(each for entry in wanted.entries for each in entry.warnings)
     with findings.tolerated():

@@ -49,6 +49,8 @@ class Wanted:
     """That of rules whose file has no `name`, once it has been chosen."""
     renamed_nodes: dict[str, str] = field(default_factory=dict)
     """The node of a test that stands for each one that the rules name."""
+    folder: Path | None = field(default=None, compare=False)
+    """Its folder, if only that gives the project its name."""
 
     @property
     def has_private_page(self) -> bool:

@@ -108,7 +108,8 @@ def subject_of(read: Sequence[Wanted], node: str, lines: SourceLines, *, strict:
                 plugs_parts=has_program, strict=strict, warn_of_limit=lambda each: warnings.append(str(each))
             )
             home = replace(cluster, namespace=space)
-            await workflow.run(home, project, options, quiet=True, translate=lines.translate)
+            temporary = replace(project, folder=None)  # it leaves no record on this computer
+            await workflow.run(home, temporary, options, quiet=True, translate=lines.translate)
 
     namespace = wanted.namespace or "default"
     devices: dict[str, Obj] = {}

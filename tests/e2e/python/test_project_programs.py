@@ -314,6 +314,21 @@ def test_a_renamed_folder_is_told_how_to_keep_its_page(house):
     assert "porch-page unchanged" in said and "warning" not in said
 
 
+def test_another_folder_with_the_same_name_does_not_replace_a_project(house, tmp_path):
+    cli, (first, second) = house.cluster.cli, (tmp_path / parent / "shed" for parent in "ab")
+    for folder, device in ((first, "heat"), (second, "light")):
+        folder.mkdir(parents=True)
+        (folder / "devices.yaml").write_text(f"node: control\ndevices: {{{device}: {{driver: flag}}}}\n")
+    cli("deploy", str(first))
+    assert f"deployed from another folder, {first}" in house.refusal("deploy", str(second), "--prune")
+    cli("deploy", str(first))
+    moved = first.parent.rename(tmp_path / "moved") / "shed"
+    assert "device/heat unchanged" in cli("deploy", str(moved))
+    assert str(moved) in house.refusal("deploy", str(second))
+    (second / "devices.yaml").write_text("name: shed\n" + (second / "devices.yaml").read_text())
+    assert "device/light created" in cli("deploy", str(second))
+
+
 NOTES = """
     import os, kube32
 

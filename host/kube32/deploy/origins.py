@@ -1,0 +1,61 @@
+"""Keeps two folders on one computer from becoming one project only because they have the same name.
+
+Any clone may change a project, so the cluster does not know its folder. This computer records it instead, in a
+file that is named by the uid of one of the project's objects.
+"""
+
+import hashlib
+import os
+from contextlib import suppress
+from pathlib import Path
+
+from kube32.client.api import ApiError
+from kube32.client.cluster import Cluster
+from kube32.console.errors import UserError
+from kube32.deploy.plan import Plan
+from kube32.model.objects import Obj, uid_of
+from kube32.model.projects import project_of
+from kube32.operations import objects
+from kube32.system.disk import write_atomic
+from kube32.system.files import make_private_folder
+from kube32.system.home import state_folder
+
+
+def _file_of(obj: Obj) -> Path:
+    return state_folder() / "folders" / hashlib.sha256(uid_of(obj).encode()).hexdigest()[:32]
+
+
+def _records(plan: Plan) -> dict[Path, Path]:
+    """The recorded folder, by the file that has it."""
+    found = {}
+    for obj in plan.inventory.objects:
+        if project_of(obj) == plan.project:
+            with suppress(OSError):
+                found[_file_of(obj)] = Path(os.fsdecode(_file_of(obj).read_bytes()))
+    return found
+
+
+def check(plan: Plan, folder: Path) -> None:
+    """Raises UserError if the project was deployed from another folder that still exists."""
+    for other in _records(plan).values():
+        if other.is_dir() and not other.samefile(folder):
+            raise UserError(
+                f'project {plan.project} was deployed from another folder, {other}. Add "name: NAME" to '
+                f"devices.yaml: a new name for a separate project, or {plan.project} for the same one",
+                1,
+            )
+
+
+async def record(cluster: Cluster, plan: Plan, folder: Path) -> None:
+    """Call it once the plan is carried out. If it fails, only the check is lost."""
+    earlier = _records(plan)
+    if set(earlier.values()) == {folder} and not (plan.deleted or plan.deleted_others):
+        return
+    manifests = [*(step.manifest for step in plan.steps), *([plan.main.manifest] if plan.main else ())]
+    own = next((manifest for manifest in manifests if project_of(manifest) == plan.project), None)
+    with suppress(ApiError, OSError):
+        for file in earlier:
+            file.unlink()
+        if own and (stored := await objects.stored(cluster, own)):
+            make_private_folder(_file_of(stored).parent)
+            write_atomic(_file_of(stored), os.fsencode(folder))
