@@ -1,7 +1,9 @@
 """Hides the user's Kube32 settings, with which tests would change or delete that user's real clusters."""
 
 import os
-import tempfile
+import secrets
+
+import pytest
 
 SETTINGS = (
     "KUBE32_BOARDS",
@@ -18,9 +20,13 @@ SETTINGS = (
 )
 
 
-def pytest_configure(config):
-    state = tempfile.TemporaryDirectory(prefix="kube32-state-", ignore_cleanup_errors=True)
-    config.add_cleanup(state.cleanup)
-    os.environ["XDG_STATE_HOME"] = state.name
+def pytest_configure():
     for name in SETTINGS:
         os.environ.pop(name, None)
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_runtest_setup(item):
+    """Each test starts without the tools' records of revocations and project folders."""
+    state = item.config._tmp_path_factory.getbasetemp() / "state" / secrets.token_hex(8)
+    os.environ["XDG_STATE_HOME"] = str(state)
