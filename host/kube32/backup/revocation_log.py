@@ -3,14 +3,13 @@
 A cluster's log is named by the fingerprint of its CA. A line has the Unix time in ms, and node/NAME or user/NAME.
 """
 
-import os
 import re
 import time
 from pathlib import Path
 
 from kube32.backup.model import BackupError
 from kube32.console.findings import Findings
-from kube32.system.files import make_private_folder
+from kube32.system.files import make_private_folder, sync_file
 from kube32.system.home import state_folder
 
 _LINE = re.compile(r"^([0-9]{1,15}) ((?:node|user)/.+)$", re.MULTILINE)
@@ -26,8 +25,7 @@ def add(fingerprint: str, credential: str, findings: Findings) -> None:
         make_private_folder(_file(fingerprint).parent)
         with _file(fingerprint).open("a", encoding="utf-8") as file:
             file.write(f"{time.time_ns() // 1_000_000} {credential}\n")
-            file.flush()
-            os.fsync(file.fileno())
+        sync_file(_file(fingerprint))
     except OSError as error:
         findings.warn(
             f"cannot record the revocation ({error}); to restore an earlier backup, add --revoke {credential}"
