@@ -1,7 +1,7 @@
 """Keeps two folders on one computer from becoming one project only because they have the same name.
 
 Any clone may change a project, so the cluster does not know its folder. This computer records it instead, in a
-file that is named by the uid of one of the project's objects.
+file that is named after one of the project's objects.
 """
 
 import hashlib
@@ -22,7 +22,9 @@ from kube32.system.home import state_folder
 
 
 def _file_of(obj: Obj) -> Path:
-    return state_folder() / "folders" / hashlib.sha256(uid_of(obj).encode()).hexdigest()[:32]
+    """An object can pass to another project, which the record is not about."""
+    key = f"{project_of(obj)} {uid_of(obj)}"
+    return state_folder() / "folders" / hashlib.sha256(key.encode()).hexdigest()[:32]
 
 
 def _records(plan: Plan) -> dict[Path, Path]:
