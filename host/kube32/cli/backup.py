@@ -44,7 +44,7 @@ def _print_warnings(lines: list[str]) -> None:
 @_file
 @click.pass_context
 def create(context: click.Context, file: str) -> None:
-    """Save the cluster's objects, credentials, modules and saved state.
+    """Save objects, credentials, modules and saved state.
 
     FILE (- for stdout) is readable only by its owner, and replaces an existing file only once it is complete.
     It is not encrypted: whoever has it controls the cluster.
@@ -170,9 +170,9 @@ def restore(
 @click.option("--node", required=True, metavar="NEW", help="The node that replaces it.")
 @click.pass_context
 def restore_state(context: click.Context, file: str, old: str, node: str) -> None:
-    """Copy the saved state of the lost node OLD from a backup to another node.
+    """Give a lost node's saved state to its replacement.
 
-    Run it before you move the workloads there with kube32-cli deploy --node NEW --force.
+    OLD is the node's name in the backup. Run it before you move the workloads there with kube32-cli deploy --node NEW --force.
     """
     from kube32.backup import archive
     from kube32.operations import backups
