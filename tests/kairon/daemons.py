@@ -12,6 +12,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
+import psutil
 from kube32_build.rigs.guest_processes import kill_guests
 
 from kairon.kinds import certificates
@@ -136,6 +137,19 @@ def shell(node: Daemon, script: str) -> str:
     done = node.ask("POST", f"/vms/{node.machine()['id']}/qga/exec", order)
     assert done["exit_code"] == 0, done
     return str(done["stdout"])
+
+
+def outside_server() -> socket.socket:
+    """A listener that guests may reach, because its address is not a loopback address."""
+    addresses = (
+        one.address for rows in psutil.net_if_addrs().values() for one in rows if one.family == socket.AF_INET
+    )
+    return socket.create_server((next(one for one in addresses if not one.startswith("127.")), 0))
+
+
+def connects(address: str, port: int) -> str:
+    """A script for a guest that prints `open` or `closed`."""
+    return f"nc -w 2 {address} {port} -e true && echo open || echo closed"
 
 
 def kill_machines(root: Path) -> None:

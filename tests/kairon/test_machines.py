@@ -13,7 +13,7 @@ import pytest
 from kairon.runtime.errors import NotOffered
 from kairon.runtime.qemu import host, probe
 from tests.kairon.conftest import Pair
-from tests.kairon.daemons import answers, shell
+from tests.kairon.daemons import answers, connects, outside_server, shell
 from tests.kairon.transfers import commit, send
 from tests.patience import PATIENCE_S
 from tests.support.waiting import poll
@@ -150,8 +150,8 @@ def test_deleting_a_machine_keeps_the_unsynced_writes_to_its_volume(pair, paused
 
 def test_a_guest_opens_no_connection_while_its_link_is_down(pair):
     vm = f"/vms/{pair.run()}"
-    with socket.create_server(("127.0.0.1", 0)) as server:
-        script = f"ip link set eth0 up; nc -w 2 10.0.2.2 {server.getsockname()[1]} -e true && echo open || echo closed"
+    with outside_server() as server:
+        script = f"ip link set eth0 up; {connects(*server.getsockname())}"
         assert shell(pair.source, script) == "open\n"
         pair.source.ask("POST", f"{vm}/network/link", {"down": True})
         assert shell(pair.source, script) == "closed\n"
@@ -162,3 +162,14 @@ def test_a_guest_opens_no_connection_while_its_link_is_down(pair):
         assert shell(pair.target, script) == "closed\n"
         pair.target.ask("POST", f"/vms/{pair.target.machine()['id']}/network/link", {"down": False})
         poll("the link is up", lambda: shell(pair.target, script) == "open\n")
+
+
+def test_a_guest_reaches_other_hosts_but_not_its_nodes_loopback(pair):
+    pair.run()
+    # With these, the guest sends to its gateway what is addressed to 127.0.0.1.
+    reroute = "ip address del 127.0.0.1/8 dev lo; echo 1 >/proc/sys/net/ipv4/conf/eth0/route_localnet"
+    with outside_server() as outside, socket.create_server(("127.0.0.1", 0)) as local:
+        port = local.getsockname()[1]
+        scripts = [connects(*outside.getsockname()), connects("10.0.2.2", port), connects("127.0.0.1", port)]
+        assert shell(pair.source, "; ".join([reroute, *scripts])).split() == ["open", "closed", "closed"]
+    assert "lease of 10.0.2.15" in shell(pair.source, "udhcpc -i eth0 -fqn -s /bin/true 2>&1")

@@ -2,6 +2,7 @@
 
 import lzma
 import os
+import socket
 import subprocess
 from dataclasses import replace
 from pathlib import Path
@@ -9,7 +10,7 @@ from pathlib import Path
 import pytest
 from kube32_build.system_packages import MissingPackages
 
-from tests.kairon.daemons import NAME, shell
+from tests.kairon.daemons import NAME, answers, connects, shell
 from tests.kairon.transfers import commit, content, send
 from tests.support.releases import release
 
@@ -46,6 +47,9 @@ def test_a_guest_of_the_last_release_runs_on_after_the_upgrade_and_migrates_in_b
             way.source.ask("DELETE", f"/vms/{identity}?session=kmm-1", expected=204)
             identity = way.target.machine()["id"]
             assert shell(way.target, "cat /proc/sys/kernel/random/boot_id") == boot
+            answers(way.target.address, way.port)
+        with socket.create_server(("127.0.0.1", 0)) as server:
+            assert shell(pair.source, connects("10.0.2.2", server.getsockname()[1])) == "closed\n"
     finally:
         restart(pair.target, None)
 

@@ -14,7 +14,7 @@ import pytest
 from tests.bench.shortened import outcome
 from tests.conftest import SimCluster
 from tests.e2e.support.vms import VmCluster
-from tests.kairon.daemons import count, kill_machines
+from tests.kairon.daemons import connects, count, kill_machines, outside_server
 from tests.patience import PATIENCE_S
 from tests.support.waiting import poll
 
@@ -86,9 +86,11 @@ def test_the_proxy_serves_concurrent_requests_to_listed_ports_only(vms):
 
 
 def test_outbound_connections_need_egress(vms):
-    with socket.create_server(("127.0.0.1", 0)) as server:
-        script = f"nc 10.0.2.2 {server.getsockname()[1]} -e true && echo open || echo closed"
+    with outside_server() as server:
+        script = connects(*server.getsockname())
         assert [shell(vms, name, script) for name in ("pooled", "copied")] == [["closed"], ["open"]]
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        assert shell(vms, "copied", connects("10.0.2.2", server.getsockname()[1])) == ["closed"]
 
 
 @pytest.mark.tier("nightly")

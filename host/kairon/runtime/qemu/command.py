@@ -25,9 +25,16 @@ MICROVM = "microvm"
 
 
 def command(
-    machine: Machine, folder: Path, host: Host, *, tag: str = "", incoming: bool = False, still: bool = False
+    machine: Machine,
+    folder: Path,
+    host: Host,
+    *,
+    tag: str = "",
+    incoming: bool = False,
+    still: bool = False,
+    link: tuple[int, ...] = (),
 ) -> list[str]:
-    """The whole command. `still`: its processors wait for a word."""
+    """The whole command. With `still`, the guest starts paused. `link` is the result of `loopback.filtered_link`."""
     hardware = machine.hardware
     words = [PROGRAM, "-name", f"guest={_quoted(machine.request.name)}", "-uuid", hardware.uuid]
     words += ["-nodefaults", "-no-user-config", "-display", "none"]
@@ -46,7 +53,7 @@ def command(
         if (volume := _volumes(machine).get(key)) and volume.initiator_name:
             login["initiator-name"] = volume.initiator_name
         words += _disk(disk, key, _virtio(machine, "blk"), login)
-    words += _network(machine, host)
+    words += _network(machine, host, link)
     words += _agents(machine, folder)
     words += ["-object", "rng-random,id=rng0,filename=/dev/urandom"]
     words += ["-device", f"{_virtio(machine, 'rng')},rng=rng0"]
@@ -215,19 +222,32 @@ def _disk(disk: Disk, key: str, driver: str, login: dict[str, str]) -> Iterator[
     yield from ("-device", json.dumps(device | ({"serial": disk.serial} if disk.serial else {})))
 
 
-def _network(machine: Machine, host: Host) -> Iterator[str]:
-    forwards = "".join(
-        f",hostfwd={one.protocol}:{host.address}:{one.host_port}-:{one.guest_port}"
-        for one in machine.request.network.forwards
-    )
-    if sandbox := machine.request.sandbox:
-        yield from ("-netdev", f"user,id=net0,restrict={'off' if sandbox.egress else 'on'}{forwards}")
-        yield from ("-device", f"virtio-net-device,id=nic0,netdev=net0,mac={machine.hardware.mac}")
-        return
-    tap = f"tap,id=net0,ifname={machine.tap_name},script=no,downscript=no"
-    yield from ("-netdev", tap if machine.tap_name else f"user,id=net0{forwards}")
+def _network(machine: Machine, host: Host, link: tuple[int, ...]) -> Iterator[str]:
+    for backend in _network_backends(machine, host, link):
+        yield from ("-netdev", backend)
+    card = f"{_virtio(machine, 'net')},id=nic0,netdev=net0,mac={machine.hardware.mac}"
     # Without a ROM for booting from the network, whose size would have to be the same on both ends.
-    yield from ("-device", f"virtio-net-pci,id=nic0,netdev=net0,mac={machine.hardware.mac},romfile=")
+    yield from ("-device", card if machine.request.sandbox else f"{card},romfile=")
+
+
+def _network_backends(machine: Machine, host: Host, link: tuple[int, ...]) -> Iterator[str]:
+    """The one that the card is connected to has the id net0."""
+    sandbox = machine.request.sandbox
+    if machine.tap_name:
+        yield f"tap,id=net0,ifname={machine.tap_name},script=no,downscript=no"
+        return
+    options = ",restrict=on" if sandbox and not sandbox.egress else ""
+    for one in machine.request.network.forwards:
+        options += f",hostfwd={one.protocol}:{host.address}:{one.host_port}-:{one.guest_port}"
+    if not link:
+        yield f"user,id=net0{options}"
+        return
+    guest_end, host_end = link
+    yield f"socket,id=net0,fd={guest_end}"
+    yield f"socket,id=filtered,fd={host_end}"
+    yield f"user,id=user{options}"
+    for name in ("filtered", "user"):
+        yield f"hubport,id=to-{name},hubid=0,netdev={name}"
 
 
 def _kernel_arguments(machine: Machine) -> list[str]:

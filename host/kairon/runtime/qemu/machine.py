@@ -11,7 +11,7 @@ from typing import Any
 from kairon.kinds import files
 from kairon.runtime import bases, space
 from kairon.runtime.errors import Conflict, NotOffered, VmmFault, disk_faults
-from kairon.runtime.qemu import command, microvm, process, state_space, tls
+from kairon.runtime.qemu import command, loopback, microvm, process, state_space, tls
 from kairon.runtime.qemu.guest import Agent
 from kairon.runtime.qemu.host import Host, cpu_vendor
 from kairon.runtime.qemu.monitor import Monitor
@@ -78,7 +78,7 @@ class QemuGuest:
 
     # Its life.
 
-    async def launch(self, words: list[str]) -> None:
+    async def launch(self, *, tag: str = "", incoming: bool = False, still: bool = False) -> None:
         """Starts QEMU. Raises VmmFault with what it said if it ends at once."""
         log = self.folder / "qemu.log"
         log.write_bytes(b"")
@@ -87,7 +87,11 @@ class QemuGuest:
         with disk_faults(self.folder):
             for disk, chap in command.logins(self.machine).items():
                 files.write(command.password_file(self.folder, disk), chap.password.encode())
-        self.process = process.start(words, log, self.ended)
+        with loopback.filtered_link(self.machine, self.host.address) as link:
+            words = command.command(
+                self.machine, self.folder, self.host, tag=tag, incoming=incoming, still=still, link=link
+            )
+            self.process = process.start(words, log, self.ended, link)
         await self.connect()
 
     async def find(self, found: process.Process) -> None:

@@ -12,7 +12,7 @@ from kairon.runtime.qemu.monitor import Monitor
 from kairon.runtime.vmm import ENDED
 from kube32.system.disk import atomic_file
 
-# The proxy's addresses. 127.0.0.1 is not one, because every guest in user mode reaches it as 10.0.2.2.
+# The proxy's addresses. A random one of them is hard to guess.
 _PROXY_NETWORK = "127.32"
 _PROXY_FORWARD = re.compile(rf"TCP\[HOST_FORWARD\] +\d+ +({re.escape(_PROXY_NETWORK)}\.\S+) +(\d+) ")
 _STATE_TIMEOUT_S = 600
@@ -67,7 +67,7 @@ async def connect(monitor: Monitor, port: int) -> tuple[asyncio.StreamReader, as
     """
     address = f"{_PROXY_NETWORK}.{secrets.randbelow(256)}.{secrets.randbelow(256)}"
     try:
-        error = await _human(monitor, f"hostfwd_add net0 tcp:{address}:0-:{port}")
+        error = await _human(monitor, f"hostfwd_add tcp:{address}:0-:{port}")
         own_port = dict(await _forwards(monitor)).get(address)
         if own_port is None:
             raise VmmFault(f"cannot forward port {port}: {error.strip()}")
@@ -81,7 +81,7 @@ async def connect(monitor: Monitor, port: int) -> tuple[asyncio.StreamReader, as
 async def close_forwards(monitor: Monitor) -> None:
     """Removes the proxy's forwards. Open connections stay."""
     for address, port in await _forwards(monitor):
-        await _human(monitor, f"hostfwd_remove net0 tcp:{address}:{port}")
+        await _human(monitor, f"hostfwd_remove tcp:{address}:{port}")
 
 
 async def _forwards(monitor: Monitor) -> list[tuple[str, int]]:

@@ -81,12 +81,19 @@ class Process:
             self._handle = -1
 
 
-def start(command: Sequence[str], log: Path, ended: Callable[[], None]) -> Process:
-    """Starts it in a session of its own, with a file for what it says. Raises VmmFault."""
+def start(
+    command: Sequence[str], log: Path, ended: Callable[[], None], descriptors: Sequence[int] = ()
+) -> Process:
+    """Starts it in a session of its own, with a log file. It inherits `descriptors`. Raises VmmFault."""
     with log.open("ab") as output:
         try:
             popen = subprocess.Popen(
-                command, stdin=subprocess.DEVNULL, stdout=output, stderr=output, start_new_session=True
+                command,
+                stdin=subprocess.DEVNULL,
+                stdout=output,
+                stderr=output,
+                start_new_session=True,
+                pass_fds=descriptors,
             )
         except OSError as error:
             raise VmmFault(f"cannot start {command[0]}: {error.strerror}") from None

@@ -14,7 +14,7 @@ from kairon.runtime import _conversion, bases, disks, seed
 from kairon.runtime.errors import BadRequest, NotOffered, VmmFault
 from kairon.runtime.qemu import cpus, microvm, process, tls, transfer, uefi
 from kairon.runtime.qemu import host as hosts
-from kairon.runtime.qemu.command import MICROVM, ODD_KIB, command, credentials, own_option
+from kairon.runtime.qemu.command import MICROVM, ODD_KIB, credentials, own_option
 from kairon.runtime.qemu.host import Host
 from kairon.runtime.qemu.machine import QemuGuest
 from kairon.runtime.qemu.monitor import Monitor
@@ -181,7 +181,7 @@ class Qemu:
             self._use_accelerator(machine)
         await self._attach_image(machine)
         guest = QemuGuest(machine, folder, self.host, changed)
-        await self._launch(guest, command(machine, folder, self.host, tag=tag, still=still))
+        await self._launch(guest, tag=tag, still=still)
         for disk in machine.hardware.disks:
             self._conversions.release(disk.base)
         return guest
@@ -208,7 +208,7 @@ class Qemu:
         machine.hardware = hardware
         await self._attach_image(machine)
         guest = QemuGuest(machine, folder, self.host, changed)
-        await self._launch(guest, command(machine, folder, self.host, incoming=True))
+        await self._launch(guest, incoming=True)
         try:
             await microvm.load_state(guest.monitor, folder, template.folder / microvm.STATE)
             await guest.look()
@@ -219,9 +219,11 @@ class Qemu:
             raise
         return guest
 
-    async def _launch(self, guest: QemuGuest, words: list[str]) -> QemuGuest:
+    async def _launch(
+        self, guest: QemuGuest, *, tag: str = "", incoming: bool = False, still: bool = False
+    ) -> QemuGuest:
         try:
-            await guest.launch(words)
+            await guest.launch(tag=tag, incoming=incoming, still=still)
         except BaseException:
             if hasattr(guest, "process"):
                 await guest.stop(0)
@@ -261,10 +263,7 @@ class Qemu:
         copies = await self._own_disks(machine, folder)
         self._check(machine)
         await self._attach_image(machine)
-        guest = await self._launch(
-            QemuGuest(machine, folder, self.host, changed),
-            command(machine, folder, self.host, incoming=True),
-        )
+        guest = await self._launch(QemuGuest(machine, folder, self.host, changed), incoming=True)
         try:
             return guest, await self._listen(guest, source, copies)
         except BaseException:
