@@ -16,7 +16,7 @@ from typing import BinaryIO
 
 from kairon.kinds import files
 from kairon.runtime import disks, space
-from kairon.runtime.errors import NotOffered, RuntimeFault
+from kairon.runtime.errors import NotOffered, RuntimeFault, disk_faults
 from kairon.runtime.records import Disk
 from kube32.system.disk import atomic_file
 
@@ -43,10 +43,11 @@ async def attach(disk: Disk, name: str, images: Path) -> None:
         await disks.set_backing_file(disk, base)
 
 
-def keep(digest: str, folder: Path, candidates: Iterable[Path] = ()) -> Path | None:
+def keep(digest: str, folder: Path, candidates: Iterable[Path] = (), *, is_new: bool = False) -> Path | None:
     """Returns the copy of an image in `folder`, made from the first candidate with that digest if the node has none.
 
-    If the copy fails, as on a full disk, the result is that candidate. None means that the image is gone.
+    None means that the image is gone. If the copy fails, as on a full disk, a disk that `is_new` is refused with a
+    RuntimeFault. An existing one must still start, so its result is that candidate.
     """
     copy = copy_in(folder, digest)
     with _locks.setdefault(digest, threading.Lock()):
@@ -66,9 +67,12 @@ def keep(digest: str, folder: Path, candidates: Iterable[Path] = ()) -> Path | N
             except OSError:
                 continue
             try:
-                _copy(image, copy, version)
+                with disk_faults(folder):
+                    _copy(image, copy, version)
                 return copy
-            except (OSError, RuntimeFault) as error:
+            except RuntimeFault as error:
+                if is_new:
+                    raise
                 _LOG.warning("cannot copy image %s, so do not replace it: %s", image, files.why(error))
                 if image.exists() and disks.version(image) == version:
                     return image
@@ -93,7 +97,9 @@ def _copy(image: Path, copy: Path, version: tuple[int, ...]) -> None:
         try:
             fcntl.ioctl(target, _FICLONE, source.fileno())
         except OSError:
-            with space.reserved(copy.parent, os.fstat(source.fileno()).st_blocks * 512, "the copy"):
+            with space.reserved(
+                copy.parent, os.fstat(source.fileno()).st_blocks * 512, f"the copy of image {image.name}"
+            ):
                 _copy_sparse(source, target)
         if disks.version(image) != version:
             raise OSError("it changed while it was copied")

@@ -3,11 +3,15 @@
 import hashlib
 import os
 import shutil
+import struct
 from types import SimpleNamespace
 
 import pytest
 
-from kairon.runtime import bases, disks
+from kairon.runtime import _image_checks, bases, disks
+from kairon.runtime.errors import NoRoom
+from kairon.runtime.qemu.host import Host
+from kairon.runtime.qemu.vmm import Qemu
 from kairon.runtime.records import Disk, new
 from kairon.runtime.request import VmRequest
 from kairon.runtime.upgrade import upgrade
@@ -54,3 +58,38 @@ async def test_a_replaced_image_is_recovered_from_the_process_that_has_it_open(t
         image.write_bytes(b"another")
         await upgrade(record, folder, os.getpid())
     assert bases.keep(DIGEST, folder).read_bytes() == CONTENT
+
+
+async def test_no_machine_is_created_without_space_for_the_copy(tmp_path, folder, monkeypatch):
+    async def overlay(name, image, path, size, base):
+        return Disk(name=name, kind="own", path=str(path), format="qcow2", base=base)
+
+    monkeypatch.setattr(disks, "overlay", overlay)
+    monkeypatch.setattr(shutil, "disk_usage", lambda _: SimpleNamespace(free=1 << 20))
+    monkeypatch.setattr(bases, "_FICLONE", 0)
+    record = new(VmRequest(name="m", image="os.img", sandbox={}, kernel="os.img"), "qemu")
+    with pytest.raises(NoRoom, match=r"the copy of image os\.img"):
+        await Qemu(Host(images=tmp_path, accelerator="tcg")).prepare(record, folder)
+
+
+def mbr(kind=0x83, status=0x80):
+    return bytes(446) + struct.pack("<B3xB3xII", status, kind, 2048, 2048) + bytes(48) + b"\x55\xaa"
+
+
+GPT = mbr(0xEE) + b"EFI PART".ljust(72, b"\0") + struct.pack("<QII424x", 2, 128, 128)
+GPT += struct.pack("<16s16xQQ", b"linux", 2048, 4095)
+EXT4 = bytes(1024) + struct.pack("<4xI16xI28xH", 512, 2, 0xEF53)
+
+
+@pytest.mark.parametrize("head", [mbr(), GPT, EXT4], ids=["mbr", "gpt", "ext4"])
+async def test_a_raw_image_is_truncated_if_its_content_ends_later(tmp_path, head):
+    (image := tmp_path / "raw").write_bytes(head.ljust(2 << 20, b"\0"))
+    assert await _image_checks.damage(image, "raw") == ""
+    os.truncate(image, (2 << 20) - 512)
+    assert f"need {2 << 20}" in await _image_checks.damage(image, "raw")
+
+
+@pytest.mark.parametrize("head", [b"", mbr(status=0xEB)], ids=["empty", "boot code"])
+async def test_a_raw_image_without_a_table_has_any_size(tmp_path, head):
+    (image := tmp_path / "raw").write_bytes(head)
+    assert await _image_checks.damage(image, "raw") == ""

@@ -123,6 +123,7 @@ class Qemu:
             hardware.disks.append(own)
             if damage := await self._conversions.damage(image, base):
                 raise BadRequest(f"image {request.image} {damage}")
+            await asyncio.to_thread(bases.keep, base, folder, [image], is_new=True)
             if not request.kernel:
                 tables = await uefi.partition_tables(own)
                 if not request.firmware:
@@ -292,6 +293,7 @@ class Qemu:
         if not disk.base.endswith(_conversion.SUFFIX):
             with suppress(NotOffered):
                 image = self.host.image(name)
+                await asyncio.to_thread(bases.keep, disk.base, path.parent, [image], is_new=True)
         elif converted := await asyncio.to_thread(bases.keep, disk.base, path.parent):
             await disks.overlay(disk.name, converted, path, disk.size, disk.base)
             return "top"
