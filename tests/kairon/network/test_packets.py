@@ -212,6 +212,15 @@ async def test_text_never_becomes_a_rule(host):
     await published(True)
 
 
+async def test_rules_return_after_a_flush_without_waiting_for_the_next_check(host, monkeypatch):
+    await host.apply(LAN)
+    await host.stop()
+    monkeypatch.setattr(taps, "_REPAIR_S", 1e6)
+    await host.start(host.daemon.root)
+    output("nft", "flush", "ruleset")
+    await asyncio.to_thread(poll, "the rules are back", lambda: not host.delivers(FAR, 53))
+
+
 async def test_rules_outlive_the_runtime_and_a_firewall_reload_but_not_the_machine(host, monkeypatch):
     await host.apply(LAN)
     await host.stop()

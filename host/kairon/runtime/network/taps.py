@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from kairon.runtime.errors import Conflict, NotOffered, RuntimeFault, VmmFault
-from kairon.runtime.network import firewall, flows
+from kairon.runtime.network import changes, firewall, flows
 from kairon.runtime.network.dhcp import Responder
 from kairon.runtime.network.tools import ip
 from kairon.runtime.network.uplink import Uplink
@@ -172,19 +172,25 @@ class Taps:
 
     async def _repair(self) -> None:
         """A firewall reload deletes the tables, and a restart of the uplink its routes."""
-        while True:
-            await asyncio.sleep(_REPAIR_S)
-            await self._route(everything=True)
-            try:
-                async with self._rules_lock:
-                    for device in self._ports.keys() - await firewall.loaded():
-                        port = self._ports[device]
-                        _LOG.warning(
-                            "restoring the deleted nftables rules of machine %s", port.machine.request.name
-                        )
-                        await firewall.load(device, port.tap, port.machine.network_quiesced)
-            except RuntimeFault as error:
-                _LOG.error("cannot check or restore the nftables rules: %s", error)
+        with changes.table_deletions() as deleted:
+            while True:
+                with suppress(TimeoutError):
+                    await asyncio.wait_for(deleted.wait(), _REPAIR_S)
+                deleted.clear()
+                await self._restore_rules()
+                await self._route(everything=True)
+
+    async def _restore_rules(self) -> None:
+        try:
+            async with self._rules_lock:
+                for device in self._ports.keys() - await firewall.loaded():
+                    port = self._ports[device]
+                    _LOG.warning(
+                        "restoring the deleted nftables rules of machine %s", port.machine.request.name
+                    )
+                    await firewall.load(device, port.tap, port.machine.network_quiesced)
+        except RuntimeFault as error:
+            _LOG.error("cannot check or restore the nftables rules: %s", error)
 
 
 async def _configure(device: str) -> None:
