@@ -127,7 +127,8 @@ class Restores:
                 await self._go(restore, "failed", why=taken if error.is_conflict else error.message)
                 return
         # kairon-storage fills the PVCs of a deleted VolumeSnapshot, but only those that exist by then.
-        if uid_of(await self._view.client.find(VOLUME_SNAPSHOT, source, space) or {}) != uid_of(volume):
+        now = await self._view.client.find(VOLUME_SNAPSHOT, source, space) or {}
+        if uid_of(now) != uid_of(volume) or is_deleting(now):
             await self._go(restore, "failed", why=words("why_source_lost", name=source, claim=claim))
             return
         made = await self._view.client.get("PersistentVolumeClaim", claim, space)

@@ -2,6 +2,7 @@
 
 import asyncio
 import base64
+import secrets
 import sys
 from collections.abc import Sequence
 from pathlib import Path
@@ -57,6 +58,7 @@ async def install(cluster: Cluster, storage: bool = False, cilium: bool = False)
         await cluster.client.apply(obj["kind"], obj, meta.get("namespace", ""), manager=_MANAGER)
         print(f"{obj['kind']} {meta['name']} installed")
     await _authority(cluster)
+    await _create_uefi_key(cluster)
     try:
         async with asyncio.timeout(_SERVED_S):
             while True:
@@ -68,6 +70,16 @@ async def install(cluster: Cluster, storage: bool = False, cilium: bool = False)
             f"Kairon's CRDs did not become Established within {_SERVED_S} s: "
             "kubectl describe crds shows their conditions"
         ) from None
+
+
+async def _create_uefi_key(cluster: Cluster) -> None:
+    """It is never replaced, because a cold migration in progress may need it."""
+    name, namespace = NAMES.secret_uefi_key, NAMES.system_namespace
+    if await cluster.client.find("Secret", name, namespace) is None:
+        data = {"key": base64.b64encode(secrets.token_bytes(32)).decode()}
+        body = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": name}, "data": data}
+        await cluster.client.create("Secret", body, namespace)
+        print(f"Secret {name} created: it encrypts UEFI variables during cold migrations")
 
 
 async def _authority(cluster: Cluster) -> Pair:

@@ -21,12 +21,12 @@
     - {apiGroups: [""], resources: [nodes], verbs: [get, list, watch, create, patch]}
     - {apiGroups: [""], resources: [nodes/status], verbs: [patch]}
     - {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [get, list, watch, create, patch]}
-    - {apiGroups: [""], resources: [persistentvolumes], verbs: [get]}
+    - {apiGroups: [""], resources: [persistentvolumes], verbs: [get, list]}
     - {apiGroups: [storage.k8s.io], resources: [csidrivers, storageclasses], verbs: [get]}
     - {apiGroups: [storage.k8s.io], resources: [volumeattachments], verbs: [get, create, delete]}
     - {apiGroups: [""], resources: [events], verbs: [create, patch]}
     - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, list, watch, create, update, patch]}
-    - {apiGroups: [snapshot.storage.k8s.io], resources: [volumesnapshots], verbs: [get, list, watch, create]}
+    - {apiGroups: [snapshot.storage.k8s.io], resources: [volumesnapshots], verbs: [get, list, watch, create, patch]}
     - {apiGroups: [resource.k8s.io], resources: [resourceclaims], verbs: [get]}
     - {apiGroups: [resource.k8s.io], resources: [resourceslices], verbs: [list]}
 - apiVersion: rbac.authorization.k8s.io/v1
@@ -64,5 +64,15 @@
 - apiVersion: rbac.authorization.k8s.io/v1
   kind: RoleBinding
   metadata: {name: kairon, namespace: kairon-drain}
+  roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: kairon}
+  subjects: [{kind: ServiceAccount, name: kairon, namespace: kairon-system}]
+- apiVersion: rbac.authorization.k8s.io/v1
+  kind: Role
+  metadata: {name: kairon, namespace: kairon-system}
+  rules:
+    - {apiGroups: [""], resources: [secrets], resourceNames: [kairon-uefi-key], verbs: [get]}
+- apiVersion: rbac.authorization.k8s.io/v1
+  kind: RoleBinding
+  metadata: {name: kairon, namespace: kairon-system}
   roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: kairon}
   subjects: [{kind: ServiceAccount, name: kairon, namespace: kairon-system}]

@@ -59,6 +59,9 @@ ann_exec: kairon.zyvor.dev/exec
 # There too: which of several computers that call themselves alike has the node.
 ann_instance: kairon.zyvor.dev/instance
 
+# In the system's namespace: its `key` encrypts UEFI variables in a Machine's status.
+secret_uefi_key: kairon-uefi-key
+
 # Why kaironctl gets no console.
 header_reason: X-Kairon-Reason
 
@@ -69,6 +72,8 @@ finalizer_transfer: kairon.zyvor.dev/transfer-cleanup
 finalizer_restart: kairon.zyvor.dev/restart
 # On a PersistentVolumeClaim: a machine has its disk.
 finalizer_disk: kairon.zyvor.dev/disk-in-use
+# On a PersistentVolumeClaim or VolumeSnapshot: kairon-storage has to see its deletion, to remove its file.
+finalizer_file: kairon.zyvor.dev/disk-file
 taint_vm_only: kairon.zyvor.dev/vm-only
 # Says that pods cannot be reached there, which machines do not need.
 taint_pod_network: node.kubernetes.io/network-unavailable

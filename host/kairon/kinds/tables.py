@@ -65,6 +65,8 @@ class Names:
     finalizer_transfer: str
     finalizer_restart: str
     finalizer_disk: str
+    finalizer_file: str
+    secret_uefi_key: str
     taint_vm_only: str
     taint_pod_network: str
     lease_controller: str

@@ -52,6 +52,10 @@ image_warning: {reason: ImageProblem, type: Warning, message: "{warning}"}
 variables_not_stored: {message: "the machine's UEFI variables cannot be stored for its cold migration, so it stays on this node: see the log of kairon-runtime, and run kaironctl install"}
 boot_volume_not_raw: {message: "the boot volume has the header of a {found} file, but volumes are raw disks, so the guest cannot boot: fill it with qemu-img convert -O raw"}
 image_fetching: {message: "the image is being downloaded from {url}"}
+variables_key_missing: {message: "the Secret {secret} in kairon-system, which encrypts UEFI variables in a cold migration, does not exist: run kaironctl install, or upgrade the chart"}
+variables_key_changed: {message: "the machine's UEFI variables were encrypted with another key than that of the Secret {secret} in kairon-system: restore that Secret, or discard the variables with kaironctl stop --discard-disk"}
+leftover_vm: {message: "node {node} has kept the VM and the disks of an earlier machine named {name}: to use them, run kubectl annotate machine {name} kairon.zyvor.dev/adopt-only=true; to delete the VM and its local disk, run kaironctl stop {name} --discard-disk, and then kaironctl start {name}"}
+claim_unbound: {message: "PersistentVolumeClaim {name} is waiting for a PersistentVolume: bind it, or for a file in kairon-node --claims, create it with storageClassName: \"\" and without a selector"}
 claim_missing: {message: "PersistentVolumeClaim {name} not found: create it in the machine's namespace, or correct spec.volumes"}
 claim_elsewhere: {message: "node {node} has no storage for unbound PVCs: start kairon-node with --claims"}
 claim_not_here: {message: "the disk of PersistentVolumeClaim {name} was created by node {other} and is not visible on node {node}: either the disk file was deleted, or the nodes do not share its storage (the kairon-node --claims directory, or the PersistentVolume if the disk is on one)"}

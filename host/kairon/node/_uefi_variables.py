@@ -1,16 +1,23 @@
 """Carries UEFI variables through a cold migration, in the Machine's status.
 
 The source stores them there before it deletes its VM, and the target removes them once its own VM has them.
+They are encrypted, because everybody who may read the Machine reads its status. The key is a Secret for the agents.
 """
 
+import base64
 import json
 
+from cryptography.fernet import Fernet, InvalidToken
+
 from kairon.kinds import boot
-from kairon.kinds.machine import Impossible, discards_disk, specified_power
-from kairon.kinds.tables import NAMES, words
+from kairon.kinds.machine import Impossible, discards_disk, machine_of, nodes_of, specified_power
+from kairon.kinds.tables import NAMES, phase_of, words
 from kairon.node.context import Context
 from kairon.node.runtime import Record
-from kube32.client.objects import Obj, annotation, status_of
+from kube32.client.objects import Obj, annotation, key_of, status_of
+
+# Begins every Fernet token, and no zlib stream in base64.
+_ENCRYPTED = "gAAAA"
 
 
 def are_only_local_data(context: Context, record: Record) -> bool:
@@ -26,12 +33,45 @@ async def store(context: Context, machine: Obj, record: Record) -> Obj:
         return machine
     await context.runtime.power(record, "stop")  # a guest may write variables until it is off
     variables = (await context.runtime.get(record, "uefi-variables")).get("data")
-    if variables:
-        status = status_of(machine) | {boot.VARIABLES: variables}
-        machine = await context.written_machines.change_status(machine, status)
-    if not variables or status_of(machine).get(boot.VARIABLES) != variables:
+    if variables and await load(context, machine) != variables:
+        text = variables
+        if await _target_decrypts(context, machine):
+            text = (await _cipher(context)).encrypt(variables.encode()).decode()
+        machine = await context.written_machines.change_status(
+            machine, status_of(machine) | {boot.VARIABLES: text}
+        )
+    if not variables or await load(context, machine) != variables:
         raise Impossible(words("variables_not_stored"))
     return machine
+
+
+async def load(context: Context, machine: Obj) -> str:
+    """Returns the variables of the status, "" if it has none. Raises Impossible or ApiError."""
+    text = str(status_of(machine).get(boot.VARIABLES) or "")
+    if not text.startswith(_ENCRYPTED):
+        return text
+    try:
+        return (await _cipher(context)).decrypt(text).decode()
+    except InvalidToken:
+        raise Impossible(words("variables_key_changed", secret=NAMES.secret_uefi_key)) from None
+
+
+async def _cipher(context: Context) -> Fernet:
+    secret = await context.client.find("Secret", NAMES.secret_uefi_key, NAMES.system_namespace)
+    if secret is None:
+        raise Impossible(words("variables_key_missing", secret=NAMES.secret_uefi_key))
+    return Fernet(base64.urlsafe_b64encode(base64.b64decode(secret["data"]["key"])))
+
+
+async def _target_decrypts(context: Context, machine: Obj) -> bool:
+    """An agent of 0.8, which is in the version window, does not. It reports no version."""
+    for migration in list(context.migrations.items.values()):
+        if machine_of(migration) == key_of(machine) and phase_of(migration).active:
+            name = NAMES.lease_node_prefix + nodes_of(migration)[1]
+            lease = await context.client.find("Lease", name, NAMES.system_namespace)
+            if lease and (offers := annotation(lease, NAMES.ann_capabilities)):
+                return "agentVersion" in json.loads(offers)
+    return True
 
 
 def are_obsolete(machine: Obj, record: Record) -> bool:

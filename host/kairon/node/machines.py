@@ -274,15 +274,32 @@ class Machines:
 
     async def _remove(self, machine: Obj) -> None:
         record = await self._context.runtime.find(runtime_name(machine))
-        if record.id and (forced := (await self._context.runtime.delete(record)).forced_off):
-            self._context.events.record(machine, TEXTS["ready_forced_off"], error=forced)
-        await self._csi.release(runtime_name(machine))
+        if not self._owners.is_foreign(record, machine):
+            if record.id and (forced := (await self._context.runtime.delete(record)).forced_off):
+                self._context.events.record(machine, TEXTS["ready_forced_off"], error=forced)
+            await self._csi.release(runtime_name(machine))
         await remove_finalizer(self._context.written_machines, machine, NAMES.finalizer_runtime)
         self._failures.pop(uid_of(machine), None)
         self._forced_off.pop(uid_of(machine), None)
 
+    async def _take_leftover(self, machine: Obj, record: Record) -> Obj:
+        """Returns the Machine if its user adopts or discards the VM of an earlier one. Otherwise raises Impossible."""
+        if adopts_only(machine):
+            self._owners.note(record.id, uid_of(machine))
+            if annotation(machine, NAMES.ann_migration) is not None:
+                return machine
+            used = {"metadata": {"annotations": {NAMES.ann_adopt_only: None}}}
+            return await self._context.written_machines.change(machine, used)
+        if specified_power(machine) == "Stopped" and discards_disk(machine):
+            return machine
+        if record.status in ("running", "paused"):
+            await self._context.runtime.power(record, "stop")
+        raise Impossible(words("leftover_vm", node=self._context.node, name=name_of(machine)))
+
     async def _carry_out(self, machine: Obj) -> None:
         record = await self._context.runtime.find(runtime_name(machine))
+        if self._owners.is_foreign(record, machine):
+            machine = await self._take_leftover(machine, record)
         power = _power(machine, record)
         if (
             not record.id
@@ -426,6 +443,7 @@ class Machines:
             volumes=await self._volumes.disks(machine),
             devices=await self._devices.addresses(machine),
             policies=tuple(await network.rules_at_creation(self._context, machine)),
+            uefi_variables=await _uefi_variables.load(self._context, machine),
         )
         return request_for(machine, parts)
 

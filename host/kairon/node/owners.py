@@ -7,6 +7,8 @@ import logging
 from pathlib import Path
 
 from kairon.kinds import files
+from kairon.node.runtime import Record
+from kube32.client.objects import Obj, status_of, uid_of
 
 _LOG = logging.getLogger(__name__)
 
@@ -29,6 +31,14 @@ class Owners:
     def get(self, identity: str) -> str:
         """Returns the uid, "" if nobody knows it."""
         return self._uids.get(identity, "")
+
+    def is_foreign(self, record: Record, machine: Obj) -> bool:
+        """Whether a VM with the Machine's name belongs to an earlier Machine, or to one of another cluster."""
+        if not record.id or status_of(machine).get("runtimeID") == record.id:
+            return False
+        # A VM that has migrated here may have been adopted by another Machine since it was created.
+        creator = "" if record.source else record.request.get("uuid") or ""
+        return (self.get(record.id) or creator) not in ("", uid_of(machine))
 
     def note(self, identity: str, uid: str) -> None:
         """The machine runs for this one."""

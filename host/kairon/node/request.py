@@ -17,7 +17,7 @@ from kairon.kinds.machine import (
 )
 from kairon.kinds.network import address_of, wants_tap
 from kairon.kinds.tables import words
-from kube32.client.objects import Obj, spec_of, status_of, uid_of
+from kube32.client.objects import Obj, spec_of, uid_of
 
 # Fields of the spec that only other runtimes offer. A machine that needs one is refused, not run without it.
 _NOT_OFFERED = (
@@ -56,6 +56,7 @@ class Parts:
     devices: tuple[str, ...] = ()
     policies: tuple[Obj, ...] = ()
     cpu_model: str = ""
+    uefi_variables: str = ""
 
 
 def request_for(machine: Obj, parts: Parts) -> Obj:
@@ -79,7 +80,7 @@ def request_for(machine: Obj, parts: Parts) -> Obj:
             "image": parts.image,
             "disk_size_mib": boot.disk_size_mib(machine) or None,
             "firmware": boot.firmware(machine),
-            "uefi_variables": status_of(machine).get(boot.VARIABLES) if has_uefi else None,
+            "uefi_variables": parts.uefi_variables if has_uefi else None,
             "kernel": parts.kernel,
             "cpu_model": parts.cpu_model,
             "vcpus": cpus(machine),

@@ -6,6 +6,7 @@ from pathlib import Path
 from kairon.kinds import disks
 from kairon.kinds.machine import Impossible
 from kairon.kinds.tables import NAMES, VOLUME_SNAPSHOT, words
+from kairon.node import _unbound_claims
 from kairon.node.bound_volumes import BoundVolumes
 from kairon.node.context import Options
 from kairon.node.runtime import Record, Runtime
@@ -79,7 +80,7 @@ class Volumes:
         made_by = annotation(claim, NAMES.ann_disk_made_by)
         # A claim whose data is in the folder keeps using it. An empty file must not stand in for any other volume.
         if made_by is None and not (path and path.exists()):
-            if spec_of(claim).get("volumeName"):
+            if _unbound_claims.has_volume(claim):
                 return await self._bound.disk(machine, claim)
             saved = self._folder and disks.restored_from(self._folder, claim)
             if annotation(claim, NAMES.ann_restore) and not (saved and saved.exists()):
@@ -87,6 +88,8 @@ class Volumes:
             await self._bound.await_provisioning(claim)
             if driver := annotation(claim, _PROVISIONER):
                 raise Impossible(words("claim_provisioned", name=name, driver=driver))
+            if not disks.source_of(claim)[1]:  # a restored claim has the class of its original
+                await _unbound_claims.await_binding(self._client, claim)
         if path is None:
             raise Impossible(words("claim_elsewhere", node=self._node))
         claim = await add_finalizer(self._written, claim, NAMES.finalizer_disk)
@@ -95,6 +98,7 @@ class Volumes:
                 # An empty disk in its place would look as if all data were lost.
                 raise Impossible(words("claim_not_here", name=name, node=self._node, other=made_by))
             await self._fill(claim, path)
+        claim = await _unbound_claims.prevent_binding(self._client, self._written, claim)
         await asyncio.to_thread(disks.make, path, to_int(str(asked)))
         if made_by is None:
             patch = {"metadata": {"annotations": {NAMES.ann_disk_made_by: self._node}}}

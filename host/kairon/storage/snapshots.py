@@ -8,6 +8,7 @@ from kairon.kinds import disks, files
 from kairon.kinds.tables import NAMES, VOLUME_SNAPSHOT
 from kairon.kinds.volumes import driver_of, volume_of
 from kube32.client.api import ApiClient, ApiError
+from kube32.client.finalizers import add_finalizer, remove_finalizer
 from kube32.client.informer import Informer
 from kube32.client.objects import (
     Key,
@@ -15,6 +16,7 @@ from kube32.client.objects import (
     annotation,
     is_deleting,
     key_of,
+    metadata_of,
     namespace_of,
     now_rfc3339,
     spec_of,
@@ -39,6 +41,8 @@ class Storage:
         self._claims = Informer(client, "PersistentVolumeClaim")
         self._written = Written(client, VOLUME_SNAPSHOT)
         self._queue: WorkQueue[Key] = WorkQueue(retry_max_s=5)
+        self._written_claims = Written(client, "PersistentVolumeClaim")
+        self._claim_queue: WorkQueue[Key] = WorkQueue(retry_max_s=5)
         self._tasks = Tasks()
 
     async def run(self) -> None:
@@ -47,6 +51,7 @@ class Storage:
         try:
             self._tasks.spawn(self._snapshots.run)
             self._tasks.spawn(self._claims.run)
+            self._tasks.spawn(self._claim_queue.run, self._reconcile_claim)
             await self._queue.run(self.reconcile)
         finally:
             for end in ends:
@@ -61,9 +66,15 @@ class Storage:
 
     def _on_claim(self, kind: str, claim: Obj, old: Obj | None) -> None:
         disk = disks.disk_of(self._folder, claim)
-        if kind == "DELETED" and _was_seen(claim, old, disk):
+        if kind != "DELETED":
+            self._claim_queue.add(key_of(claim))
+        elif _was_seen(claim, old, disk):
             disk.unlink(missing_ok=True)
             _LOG.info("deleted the disk of the deleted PVC %s", "/".join(key_of(claim)))
+
+    async def _reconcile_claim(self, key: Key) -> None:
+        if (claim := self._claims.items.get(key)) is not None:
+            await _hold(self._written_claims, claim, disks.disk_of(self._folder, claim))
 
     async def _remove(self, snapshot: Obj) -> None:
         """Removes what a snapshot holds. Claims that are made from it, and were not used yet, get it first."""
@@ -97,6 +108,7 @@ class Storage:
             return
         known = status_of(self._written.newest(snapshot))
         if known.get("readyToUse") or known.get("error"):
+            await _hold(self._written, snapshot, disks.snapshot_of(self._folder, snapshot))
             return
         name = (spec_of(snapshot).get("source") or {}).get("persistentVolumeClaimName")
         try:
@@ -134,6 +146,21 @@ class Storage:
             if not error.is_outdated:
                 raise
             raise NotYet("the snapshot was modified concurrently") from None
+
+
+async def _hold(written: Written, seen: Obj, disk: Path) -> None:
+    """Delays the deletion of an object that has a file until this program is there to see it."""
+    obj = written.newest(seen)
+    try:
+        if not is_deleting(obj):
+            if await asyncio.to_thread(disk.exists):
+                await add_finalizer(written, obj, NAMES.finalizer_file)
+        elif metadata_of(obj).get("finalizers") == [NAMES.finalizer_file]:
+            await remove_finalizer(written, obj, NAMES.finalizer_file)
+    except ApiError as error:
+        if not error.is_outdated:
+            raise
+        raise NotYet("the object was modified concurrently") from None
 
 
 def _was_seen(obj: Obj, old: Obj | None, disk: Path) -> bool:

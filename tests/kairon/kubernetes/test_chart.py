@@ -1,6 +1,7 @@
 """The chart's programs and the dashboard, with simulated guests."""
 
 import asyncio
+import base64
 import json
 import re
 
@@ -18,7 +19,7 @@ from tests.conftest import own_port
 from tests.e2e.support.browser import browser
 from tests.kairon.kubernetes import csi_driver, scenarios
 from tests.kairon.kubernetes.dashboard import dashboard, press, shows
-from tests.kairon.kubernetes.installation import KAIRON, installed
+from tests.kairon.kubernetes.installation import CORE, KAIRON, installed
 from tests.patience import PATIENCE_S
 
 MARKUP = "<img src=x onerror=alert(1)>"
@@ -283,3 +284,41 @@ async def test_the_dashboard_of_the_chart_gives_each_user_their_own_permissions(
         await page.reads("[data-name=shared]", "Paused")
         kairon.run("kubectl", "delete", "serviceaccount", "ui-edit")
         await page.reads("h1", "Sign in")
+
+
+@pytest.mark.tier("nightly")
+def test_a_pvc_gets_either_a_volume_or_a_file(kairon, tmp_path):
+    def volume(name, **more):
+        spec = {
+            "capacity": {"storage": "32Mi"},
+            "accessModes": ["ReadWriteOnce"],
+            "hostPath": {"path": str(tmp_path)},
+        }
+        kairon.api("/api/v1/persistentvolumes", "POST", {"metadata": {"name": name}, "spec": spec | more})
+
+    spec = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "32Mi"}}}
+    claims = f"{CORE}/persistentvolumeclaims"
+    kairon.api(claims, "POST", {"metadata": {"name": "late"}, "spec": spec | {"storageClassName": "manual"}})
+    kairon.machine("late", "late")
+    kairon.says("late", "is waiting for a PersistentVolume")
+    volume("late", storageClassName="manual")
+    assert kairon.reach("late", "Running")["volumeDriver"] == "hostPath"
+    assert not list(kairon.folder.glob("claims/default.late.*"))
+
+    kairon.claim("file")
+    kairon.machine("file", "file")
+    kairon.reach("file", "Running")
+    volume("spare", claimRef={"namespace": "default", "name": "file"})
+    kairon.until(
+        "the binder", lambda: kairon.api("/api/v1/persistentvolumes/spare")["status"]["phase"] == "Available"
+    )
+    claim = kairon.api(f"{claims}/file")
+    assert claim["spec"]["volumeName"].startswith("kairon-file-") and claim["status"]["phase"] == "Pending"
+
+
+@pytest.mark.tier("nightly")
+def test_an_upgrade_keeps_the_key_for_uefi_variables(kairon):
+    path = "/api/v1/namespaces/kairon-system/secrets/kairon-uefi-key"
+    key = kairon.api(path)["data"]["key"]
+    kairon.helm("upgrade", "--reuse-values")
+    assert kairon.api(path)["data"]["key"] == key and len(base64.b64decode(key)) == 32

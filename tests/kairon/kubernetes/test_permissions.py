@@ -153,10 +153,10 @@ def test_every_granted_verb_is_used_and_every_used_one_granted(tmp_path_factory)
         account: verbs_in(role for role in roles if role["metadata"]["name"].startswith(f"{account}:"))
         for account in ("kairon-controller", "kairon-node", "kairon-storage")
     }
-    # The one account of `kaironctl install --storage --cilium` runs all three. Its admin grants the CHAP Secrets.
+    # The one account of `kaironctl install --storage --cilium` runs all three.
     manifests = (obj for name in ("install", "storage_rbac", "cilium_rbac") for obj in read(f"{name}.yaml"))
     granted["kairon"] = verbs_in(obj for obj in manifests if "labels" not in obj["metadata"])
-    requested["kairon"] = set().union(*requested.values()) - {("", "secrets", "get")}
+    requested["kairon"] = set().union(*requested.values())
     unused = {account: sorted(verbs - requested[account]) for account, verbs in granted.items()}
     lacking = {account: sorted(requested[account] - verbs) for account, verbs in granted.items()}
     assert not any((*unused.values(), *lacking.values())), f"unused: {unused}\nnot granted: {lacking}"

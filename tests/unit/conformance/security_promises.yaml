@@ -120,6 +120,10 @@ Threat model:
   '`exec`, `cp` and consoles are for admins':
     tests:
       - tests/unit/kairon/test_relay.py::test_exec_and_consoles_are_for_admins_by_default
+  cannot connect to their node's loopback interface:
+    tests:
+      - tests/kairon/test_machines.py::test_a_guest_reaches_other_hosts_but_not_its_nodes_loopback
+      - tests/unit/kairon/test_loopback.py::test_only_addresses_that_lead_to_the_loopback_interface_are_dropped
   is filtered, does not start, or loses its network link:
     tests:
       - tests/kairon/test_machines.py::test_a_guest_opens_no_connection_while_its_link_is_down

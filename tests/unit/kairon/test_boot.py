@@ -91,6 +91,7 @@ async def test_a_cold_migration_holds_the_variables_until_the_target_starts(worl
     source, target = await machine_with_only_variables(world)
     target.refuses["create"] = RuntimeFault(502, "no QEMU")
     await world.reach(await world.migrate("web", strategy="cold"), "Failed")
+    assert "saved" not in world.seen("web")["status"]["uefiVariables"]
     if is_stopped:
         await world.stop("web")
         await world.reach("web", "Stopped")
@@ -101,6 +102,22 @@ async def test_a_cold_migration_holds_the_variables_until_the_target_starts(worl
         None if is_stopped else "saved"
     )
     assert not source.vms
+
+
+async def test_a_target_of_0_8_gets_variables_that_it_can_read(world, monkeypatch):
+    monkeypatch.setattr("kairon.kinds.window.agent_offers", lambda _: {"carriesUefiVariables": True})
+    _, target = await machine_with_only_variables(world)
+    target.refuses["create"] = RuntimeFault(502, "no QEMU")
+    await world.reach(await world.migrate("web", strategy="cold"), "Failed")
+    assert world.seen("web")["status"]["uefiVariables"] == "saved"
+
+
+async def test_without_its_key_the_source_keeps_the_variables(world):
+    source, _ = await machine_with_only_variables(world)
+    await world.client.delete("Secret", "kairon-uefi-key", "kairon-system")
+    await world.migrate("web", strategy="cold")
+    status = (await world.reach("web", "Error"))["status"]
+    assert "run kaironctl install" in status["message"] and "uefiVariables" not in status and source.vms
 
 
 async def test_the_source_keeps_its_vm_until_the_variables_are_stored(world):

@@ -123,3 +123,45 @@ def test_the_remedy_for_damaged_uefi_variables_has_the_consent(tmp_path, monkeyp
     monkeypatch.setattr(uefi, "_VARIABLES", template)
     with pytest.raises(BadRequest, match="kaironctl stop --discard-disk"):
         uefi._decoded("AAAA")
+
+
+async def machine_beside_a_leftover(world):
+    """The VM belongs to a Machine of the same name that the cluster has forgotten."""
+    await world.node("a")
+    request = {
+        "name": "kairon-default-web",
+        "uuid": "earlier",
+        "image": "disk.img",
+        "vcpus": 1,
+        "memory_mib": 512,
+    }
+    leftover = world.runtimes["a"].put(request)
+    await world.control()
+    await world.machine("web")
+    assert "an earlier machine named web" in (await world.reach("web", "Error"))["status"]["message"]
+    assert world.runtimes["a"].vms["kairon-default-web"]["status"] == "stopped"
+    return leftover["id"]
+
+
+async def test_a_new_machine_neither_boots_nor_deletes_a_leftover_disk(world):
+    await machine_beside_a_leftover(world)
+    await world.client.delete(MACHINE, "web", "default")
+    await world.until(lambda: not world.seen("web"))
+    assert world.runtimes["a"].calls == {"stop": 1}
+
+
+async def test_a_leftover_disk_is_adopted_on_request(world):
+    leftover = await machine_beside_a_leftover(world)
+    marks = {"kairon.zyvor.dev/adopt-only": "true"}
+    await world.client.patch(MACHINE, "web", {"metadata": {"annotations": marks}}, "default")
+    machine = await world.reach("web", "Running")
+    assert machine["status"]["runtimeID"] == leftover
+    assert not marks.keys() & machine["metadata"].get("annotations", {})
+
+
+async def test_a_leftover_disk_is_discarded_on_request(world):
+    leftover = await machine_beside_a_leftover(world)
+    await world.stop("web")
+    await world.reach("web", "Stopped")
+    await world.change("web", powerState="Running")
+    assert (await world.reach("web", "Running"))["status"]["runtimeID"] != leftover

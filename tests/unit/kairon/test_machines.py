@@ -111,8 +111,8 @@ async def test_a_machine_that_was_removed_by_force_is_shut_down_and_keeps_its_di
     runtime = world.runtimes["a"]
     await eventually(lambda: runtime.vms["kairon-default-web"]["status"] == "stopped")
     await world.machine("web")
-    await world.reach("web", "Running")
-    assert runtime.calls["create"] == 1 and not runtime.calls["delete"]
+    assert "an earlier machine" in (await world.reach("web", "Error"))["status"]["message"]
+    assert runtime.calls == {"create": 1, "stop": 1}
 
 
 async def test_the_disk_of_a_machine_removed_by_force_outlasts_another_one_of_its_name(world: World) -> None:

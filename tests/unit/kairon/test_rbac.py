@@ -41,3 +41,14 @@ async def test_exec_needs_no_access_to_leases(world, clock):
     clock.network_s = 0.02
     await execute(Cluster(NamespaceUser(world.client.transport), "default"), "db", ["true"], 30)
     assert world.runtimes["a"].calls["qga/exec"] == 1
+
+
+async def test_the_account_reads_no_secret_but_the_key_for_uefi_variables(world):
+    allowed = []
+    for name in ("kairon-uefi-key", "kairon-ca"):
+        attributes = {"namespace": "kairon-system", "verb": "get", "resource": "secrets", "name": name}
+        spec = {"user": "system:serviceaccount:kairon-system:kairon", "resourceAttributes": attributes}
+        allowed.append(
+            (await world.client.create("SubjectAccessReview", {"spec": spec}))["status"]["allowed"]
+        )
+    assert allowed == [True, False]

@@ -18,6 +18,8 @@ from kairon.kinds import disks
 from kairon.kinds.tables import MACHINE, RESTORE, SNAPSHOT, VOLUME_SNAPSHOT
 from kairon.storage.snapshots import Storage
 from kube32.client.api import ApiClient
+from kube32.client.finalizers import remove_finalizer
+from kube32.client.status import Written
 
 pytestmark = pytest.mark.tier("medium")
 
@@ -212,3 +214,25 @@ async def test_a_disk_that_is_smaller_than_its_claim_is_expanded_while_it_is_in_
     disk.write_bytes(b"small")
     await asyncio.sleep(30)
     assert world.runtimes["a"].calls["volumes/expand"] == 1
+
+
+async def test_files_are_removed_if_their_objects_were_deleted_while_kairon_storage_was_down(world):
+    disk = await with_disk(world, storage=False)
+    task = asyncio.create_task(Storage(world.client, disk.parent).run())
+    await make(world, SNAPSHOT, "first", machineName="db")
+    await ended(world, SNAPSHOT, "first")
+    await looks()
+    task.cancel()
+    for kind, name in ((MACHINE, "db"), ("PersistentVolumeClaim", "data"), (VOLUME_SNAPSHOT, "first-data")):
+        await world.client.delete(kind, name, "default")
+    await looks()
+    # This cluster lacks the controller that removes Kubernetes' own finalizer.
+    claim = await world.client.get("PersistentVolumeClaim", "data", "default")
+    await remove_finalizer(
+        Written(world.client, "PersistentVolumeClaim"), claim, "kubernetes.io/pvc-protection"
+    )
+    assert len(list(disk.parent.rglob("*.img"))) == 2
+    task = asyncio.create_task(Storage(world.client, disk.parent).run())
+    await eventually(lambda: not list(disk.parent.rglob("*.img")))
+    task.cancel()
+    assert not (await world.client.list("PersistentVolumeClaim", "default")).items

@@ -236,7 +236,7 @@ spec:
                 nodeName: {type: string, description: "Node that last ran the machine."}
                 runtimeID: {type: string, description: "ID of the machine in kairon-runtime."}
                 onlyUefiVariables: {type: boolean, description: "Whether UEFI variables are the machine's only local data, and its node can transfer them in a cold migration."}
-                uefiVariables: {type: string, description: "The compressed UEFI variables, from a cold migration until the machine starts on the target."}
+                uefiVariables: {type: string, description: "The encrypted UEFI variables, from a cold migration until the machine starts on the target."}
                 ownDisk: {type: boolean, description: "Whether the machine has a local overlay disk or UEFI variables on its node."}
                 claims: {type: array, items: {type: string}, description: "PVCs attached when the machine was created."}
                 volumes:

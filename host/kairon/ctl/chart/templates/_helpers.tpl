@@ -1,4 +1,4 @@
-{{/* A role for an account: program, namespace ("" for the cluster), rules. */}}
+{{/* A role for an account: program, namespace ("" for the cluster), rules. A rule is GROUP RESOURCES VERBS [NAME]. */}}
 {{- define "kairon.role" }}
 {{- $account := printf "kairon-%s" (index . 0) }}
 {{- $kind := ternary "ClusterRole" "Role" (empty (index . 1)) }}
@@ -13,6 +13,9 @@ rules:
   - apiGroups: [{{ index $rule 0 | replace "core" "" | quote }}]
     resources: {{ index $rule 1 | splitList "," | toJson }}
     verbs: {{ index $rule 2 | splitList "," | toJson }}
+    {{- with slice $rule 3 }}
+    resourceNames: {{ toJson . }}
+    {{- end }}
 {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -49,10 +49,20 @@
   "kairon.zyvor.dev machines/status,machinemigrations/status patch"
   "kairon.zyvor.dev machinenetworkpolicies list,watch"
   "core nodes,persistentvolumeclaims get,patch"
-  "core persistentvolumes get"
+  "core persistentvolumes get,list"
   "core events create,patch"
   "snapshot.storage.k8s.io volumesnapshots get"
   "resource.k8s.io resourceclaims get"
   "resource.k8s.io resourceslices list"
 )) }}
-{{- include "kairon.role" (list "node" "kairon-system" (list "coordination.k8s.io leases get,create,patch")) }}
+{{- include "kairon.role" (list "node" "kairon-system" (list
+  "coordination.k8s.io leases get,create,patch"
+  "core secrets get kairon-uefi-key"
+)) }}
+{{- /* It encrypts UEFI variables in a Machine's status, so an upgrade must keep it for the cold migrations in progress. */}}
+{{- $stored := lookup "v1" "Secret" "kairon-system" "kairon-uefi-key" }}
+---
+apiVersion: v1
+kind: Secret
+metadata: {name: kairon-uefi-key, namespace: kairon-system}
+data: {key: {{ dig "data" "key" (randBytes 32) $stored | quote }}}
