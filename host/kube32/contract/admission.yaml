@@ -38,7 +38,9 @@ lists:
   # An annotation of an Ingress or a LoadBalancer Service restricts access if its key contains a word of
   # `proxy_words`, and the part after the slash contains one of `guard_words` and none of `guard_exceptions`.
   # With a value of `open_values` it asks for nothing, nor with 0.0.0.0/0 if its name has one of `allow_list_words`.
-  # Case is ignored.
+  # Under any other key, such as that of an unknown controller, only a name with one of `access_words` counts, in which
+  # "author" is not "auth". Case is ignored.
+  access_words: [auth, oidc, jwt, api-key, apikey, allowlist, allow-list, denylist, deny-list, blocklist, whitelist, blacklist, source-range]
   proxy_words: [ingress, load-balancer, loadbalancer, nginx, haproxy, traefik, konghq, contour, apisix, zalando, openshift,
                 gke.io, higress, ngrok, cilium, f5.com, citrix]
   guard_words: [auth, oidc, jwt, api-key, apikey, satisfy,

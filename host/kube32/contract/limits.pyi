@@ -95,6 +95,8 @@ class Constants(Mapping[str, int]):
     """10000: default time that a freeze waits for the current call"""
     pod_save_request_ms: Final[int]
     """1000: a checkpoint that leaves the pod running waits for a socket's request until that is this old"""
+    pod_failed_calls: Final[int]
+    """10: failed HTTP calls of one handler, after which its waits use up its execution budget"""
     pod_response_stall_ms: Final[int]
     """5000: a write of a pod's response that waits this long for its client ends the response"""
     pod_freeze_timeout_min_ms: Final[int]
@@ -693,6 +695,7 @@ class Limits(Constants):
         pod_tick_min_ms: int = ...,
         pod_freeze_timeout_ms: int = ...,
         pod_save_request_ms: int = ...,
+        pod_failed_calls: int = ...,
         pod_response_stall_ms: int = ...,
         pod_freeze_timeout_min_ms: int = ...,
         pod_freeze_timeout_max_ms: int = ...,

@@ -54,6 +54,7 @@ constants:
   pod_tick_min_ms:            {value: 10, note: "least tick interval"}
   pod_freeze_timeout_ms:      {value: 10000, note: "default time that a freeze waits for the current call"}
   pod_save_request_ms:        {value: 1000, note: "a checkpoint that leaves the pod running waits for a socket's request until that is this old"}
+  pod_failed_calls:           {value: 10, note: "failed HTTP calls of one handler, after which its waits use up its execution budget"}
   pod_response_stall_ms:      {value: 5000, note: "a write of a pod's response that waits this long for its client ends the response"}
   pod_freeze_timeout_min_ms:  {value: 1, note: "least timeoutMs"}
   pod_freeze_timeout_max_ms:  {value: 60000, note: "largest timeoutMs"}

@@ -294,6 +294,7 @@ statuses:
   not_saved:         "node {node} stopped without saving its state"
   not_kept:          "its state could not be saved when node {node} stopped: {cause}"
   event_queue_full:  "the container's queue is full ({limit} events, or {held} while frozen)"
+  event_no_channel:  "the channel is full, or the event is too large for it"
   event_no_memory:   "the node is out of memory"
   resumed_offline:   "the control plane is unreachable: node {node} is starting the pods that are safe to run offline"
   program_missing:   "cannot download the Python program: {cause}"

@@ -365,7 +365,7 @@ class Devices:
     def cross_site(self) -> str:
         """a Device takes no commands from the pages of other sites"""
     def unnamed_host(self) -> str:
-        """a Device takes commands from a page at a public host name only if an Ingress rule names that host"""
+        """a browser reaches a Device or a project's page at a public host name only if an Ingress rule names that host"""
     def no_node(self, *, name: object) -> str:
         """there is no node \"{name}\": see kubectl get nodes"""
     def name_taken(self, *, kind: object, name: object) -> str:
@@ -812,6 +812,8 @@ class Protections:
         """the label pod-security.kubernetes.io/enforce of its namespace forbids the capability {capability}; remove the capability, or set the label to privileged"""
     def single_pod(self, *, pod: object) -> str:
         """a PVC that it mounts has the access mode ReadWriteOncePod, and pod {pod} already uses it"""
+    def node_selector(self, *, node: object) -> str:
+        """node {node} does not match its nodeSelector; remove nodeName or nodeSelector, or label the node"""
 
 class Requests:
     def path_forbidden(self, *, user: object, verb: object, path: object) -> str:
@@ -1538,6 +1540,8 @@ class Statuses:
         """its state could not be saved when node {node} stopped: {cause}"""
     def event_queue_full(self, *, limit: object, held: object) -> str:
         """the container's queue is full ({limit} events, or {held} while frozen)"""
+    def event_no_channel(self) -> str:
+        """the channel is full, or the event is too large for it"""
     def event_no_memory(self) -> str:
         """the node is out of memory"""
     def resumed_offline(self, *, node: object) -> str:

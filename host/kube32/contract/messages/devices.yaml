@@ -12,7 +12,7 @@ points: "must be two different numbers"
 driven_at_boot: "the chip drives GPIO {pin} high at every boot, before the firmware starts; use another pin for a relay or other load"
 strapping: "GPIO {pin} is a strapping pin: {effect}; use another pin if the part can pull it to that level"
 cross_site: "a Device takes no commands from the pages of other sites"
-unnamed_host: "a Device takes commands from a page at a public host name only if an Ingress rule names that host"
+unnamed_host: "a browser reaches a Device or a project's page at a public host name only if an Ingress rule names that host"
 no_node: 'there is no node "{name}": see kubectl get nodes'
 name_taken: 'the {kind} "{name}" exists and does not belong to this Device'
 replacing: "the driver pod is being replaced"
