@@ -59,7 +59,7 @@ async::Task<std::string> Container::save() {
     if (is_listed(pod_, node_.restarted_pods)) {
         co_return words(text::fit::restarted);
     }
-    const bool is_frozen = co_await run->freeze(Run::move, limits::pod_freeze_timeout_ms);
+    const bool is_frozen = co_await run->freeze(Run::move, limits::pod_freeze_timeout_ms, true);
     if (!is_frozen) {
         co_return run->why_not_frozen(limits::pod_freeze_timeout_ms);
     }

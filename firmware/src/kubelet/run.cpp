@@ -241,7 +241,7 @@ bool Run::thaw(Holder holder) {
     return true;
 }
 
-async::Task<bool> Run::freeze(Holder holder, uint64_t timeout_ms) {
+async::Task<bool> Run::freeze(Holder holder, uint64_t timeout_ms, bool is_last_chance) {
     if constexpr (wasm::native::is_available) {
         native_code::pause();
     }
@@ -259,8 +259,9 @@ async::Task<bool> Run::freeze(Holder holder, uint64_t timeout_ms) {
     if (!is_frozen()) {
         co_await async::wait_for(loop_, rest_, timeout_ms);
     }
-    if (!is_frozen() && holder == move && end_streams()) {
-        co_await async::wait_for(loop_, rest_, timeout_ms);
+    if (!is_frozen() && holder == move && (end_streams() || (is_last_chance && is_sleeping_))) {
+        co_await async::wait_for(loop_, rest_,
+                                 is_last_chance ? limits::pod_call_timeout_ms - timeout_ms : timeout_ms);
     }
     const bool holds_now = is_frozen() && !ended_ && !has_lost_memory_;
     if (!holds_now && !held_before) {
@@ -435,6 +436,7 @@ bool Run::is_idle() const {
 // Goes on with a call until it ends.
 async::Task<Run::Progress> Run::finish(Progress progress) {
     used_us_ = 0;
+    failed_calls_ = 0;
     if (platform::VirtualTime *time = platform::virtual_time(); time != nullptr && !time->admits_call()) {
         time->fail(platform::VirtualTime::Fault::calls, (*settings_.object)->name());
     }
@@ -446,9 +448,11 @@ async::Task<Run::Progress> Run::finish(Progress progress) {
             co_return progress;
         }
         Wish wish = pod_->wish();
-        // A sleep counts against the budget, or a handler that sleeps in a loop would never end.
-        const bool is_sleep = wish.kind == Wish::Kind::time || wish.kind == Wish::Kind::message;
-        const bool counts = is_sleep && settings_.budget_ms != 0 && entry_point().empty();
+        // A sleep counts against the budget, or a handler that sleeps in a loop would never end. So does any
+        // wait of one that keeps repeating a failed HTTP call.
+        is_sleeping_ = wish.kind == Wish::Kind::time || wish.kind == Wish::Kind::message;
+        const bool is_retry = failed_calls_ >= limits::pod_failed_calls && wish.kind != Wish::Kind::turn;
+        const bool counts = (is_sleeping_ || is_retry) && settings_.budget_ms != 0 && entry_point().empty();
         if (counts) {
             const uint64_t left_ms = time_between(used_us_ / 1000, settings_.budget_ms);
             wish.ms = uint32_t(std::min<uint64_t>(wish.ms, left_ms));
@@ -458,7 +462,7 @@ async::Task<Run::Progress> Run::finish(Progress progress) {
         std::string body;
         is_waiting_ = wish.kind != Wish::Kind::answer && wish.kind != Wish::Kind::device;
         const bool goes_on = co_await wait_for(wish, outcome, body);
-        is_waiting_ = false;
+        is_waiting_ = is_sleeping_ = false;
         used_us_ += counts ? now_us() - slice_began_us_ : 0;
         slice_began_us_ = now_us();
         if (goes_on && counts && used_us_ >= settings_.budget_ms * 1000) {

@@ -155,8 +155,9 @@ class Run final : public wasm::PodServices, public wasm::Carried {
     bool holds(Holder holder) const { return holders_ & holder; }
     // Returns true if the pod freezes before the timeout; otherwise it keeps running. Requests accepted
     // on a socket, and a response that k32_handle streams, first get that long to finish. A migration then
-    // ends them, and a save leaves them open.
-    async::Task<bool> freeze(Holder holder, uint64_t timeout_ms);
+    // ends them, and a save leaves them open. For a node that stops, `is_last_chance` waits for a call that
+    // sleeps, or whose stream was ended, until the default budget is over.
+    async::Task<bool> freeze(Holder holder, uint64_t timeout_ms, bool is_last_chance = false);
     // The blocker, after `freeze` has failed.
     std::string why_not_frozen(uint64_t timeout_ms) const;
     void hold_back() { hold(fence); }
@@ -365,10 +366,12 @@ class Run final : public wasm::PodServices, public wasm::Carried {
     bool stopping_ = false;
     bool interrupted_ = false;
     bool is_waiting_ = false; // in a call, for something that does not lie in its memory
+    bool is_sleeping_ = false;
     bool has_lost_memory_ = false;
     bool ended_ = false;
     uint64_t slice_began_us_ = 0;
-    uint64_t used_us_ = 0; // of the budget of the call that runs
+    uint32_t failed_calls_ = 0; // the HTTP calls that have failed during the call that runs
+    uint64_t used_us_ = 0;      // of the budget of the call that runs
     uint64_t spent_ns_ = 0;
     uint64_t turns_ = 0;
 };

@@ -42,10 +42,12 @@ async::Task<void> Run::carry(OpenCall &call) {
     const int32_t result = co_await node_.ask_service(publisher_->space(), std::move(pod), call.request, call,
                                                       call.timeout_ms, call.cause);
     call.finish(result);
+    failed_calls_ += result >= 400;
 }
 
 int32_t Run::logged(OpenCall &call, int32_t result) {
     if (result < 0 && result != abi::K32_ERR_AGAIN) {
+        failed_calls_++;
         log_failed_call(call.request.url, result, call.cause);
     }
     return result;

@@ -124,6 +124,7 @@ async::Task<bool> Run::wait_for_answer(const Wish &wish, Outcome &outcome, std::
         log_failed_call(wish.call.url, error, status ? std::string_view(body) : "");
         body.clear();
     }
+    failed_calls_ += status.value_or(-1) < 0 || *status >= 400;
     outcome = {!status, status.value_or(0), as_bytes(body)};
     co_return !interrupted_;
 }

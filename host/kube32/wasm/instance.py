@@ -96,6 +96,7 @@ class Instance:
         self._plan = plan_memory(module.info, memory_limit, limits)
         self._interrupted = virtual_time.new_event()
         self._waits = Waits(self._aside)
+        self.is_sleeping = False
         self._deadline_ns: int | None = None
         self._fault: tuple[str, BaseException] | None = None
         self._ticker, self._alarm = module.engine.ticker, module.engine.alarm
@@ -332,6 +333,7 @@ class Instance:
         if self._interrupted.is_set():
             raise Trap(export, "interrupted", text.traps.interrupted())
         begun = time.monotonic_ns()
+        self._waits.failed_calls = 0
         # To ask for the thread's own time costs as much as a short call, so that only a doubt is worth it.
         used_ns = time.thread_time_ns() if self._in_doubt else 0
         ticks = _LOOK_TICKS
@@ -402,22 +404,30 @@ class Instance:
             late, seconds = left <= seconds, min(seconds, left)
         self._abi.flush()
         self._ticker.leave(self)  # sleeping needs no ticks
+        self.is_sleeping = True
         try:
             return self._interrupted.wait(seconds) or late
         finally:
+            self.is_sleeping = False
             self._go_on()
 
     @contextmanager
     def _aside(self) -> Iterator[None]:
-        """Entered while the pod waits for others: that does not count as the call's time."""
+        """Entered while the pod waits for others: that does not count as the call's time.
+
+        It does for a call that keeps repeating a failed HTTP call, which would otherwise never end.
+        """
         begun = time.monotonic_ns()
+        is_retry = self._waits.failed_calls >= self._limits.pod_failed_calls
+        if is_retry and self._deadline_ns is not None and begun >= self._deadline_ns:
+            raise Interrupted
         self._abi.flush()
         self._ticker.leave(self)
         try:
             yield
         finally:
             self._go_on()
-            if self._deadline_ns is not None:
+            if self._deadline_ns is not None and not is_retry:
                 self._deadline_ns += time.monotonic_ns() - begun
 
     def _go_on(self) -> None:

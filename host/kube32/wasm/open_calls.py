@@ -9,6 +9,7 @@ import time
 from collections.abc import Callable
 from concurrent.futures import Future
 from contextlib import suppress
+from http import HTTPStatus
 
 from kube32.contract import ABI
 from kube32.net.transfer import Transfer, TransferOptions
@@ -75,6 +76,11 @@ class OpenCall(Transfer):
             if self._result:
                 return min(self._result, 0)
             return _INVAL if self._unsent != 0 and not self._has_response else self._stall()
+
+    @property
+    def has_error_status(self) -> bool:
+        """Whether it has ended with a status of 400 or above."""
+        return self._result >= HTTPStatus.BAD_REQUEST
 
     def abort(self) -> None:
         """Any thread."""

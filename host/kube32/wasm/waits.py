@@ -17,6 +17,8 @@ class Waits:
         self._aside = aside
         self._news = virtual_time.new_event()
         self.interrupted = False
+        # The HTTP calls that have failed during the call that runs.
+        self.failed_calls = 0
 
     def wake(self, *_: object) -> None:
         """Something has changed: whoever waits looks again."""

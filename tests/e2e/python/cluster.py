@@ -1,11 +1,15 @@
 """Python projects in a test's cluster."""
 
+import http.client
 import json
 import textwrap
+import urllib.request
+from contextlib import suppress
 
 from kube32.model.objects import is_deleting, is_true
 from kube32.python import runtime
 from kube32.python.builder.binary import Module
+from tests.patience import PATIENCE_S
 
 TASKS = """
     import asyncio
@@ -80,6 +84,19 @@ def ask(cluster, service, path=""):
         return status == 200 and [json.loads(body)]
 
     return cluster.until(f"{service} responds", attempt)[0]
+
+
+def open_stream(cluster, url):
+    def attempt():
+        with suppress(OSError):
+            return urllib.request.urlopen(url.rstrip("/") + "/events", timeout=PATIENCE_S)
+
+    return cluster.until("the stream is open", attempt)
+
+
+def read_to_end(stream):
+    with suppress(http.client.IncompleteRead, ConnectionError):
+        stream.read()
 
 
 def older_runtime(padding):

@@ -1,15 +1,11 @@
 """A client that keeps a response open does not cost a socket web server its memory."""
 
-import http.client
 import re
-import urllib.request
-from contextlib import suppress
 
 import pytest
 
 from tests.conftest import own_port
-from tests.e2e.python.cluster import ask, pod_of, write
-from tests.patience import PATIENCE_S
+from tests.e2e.python.cluster import ask, open_stream, pod_of, read_to_end, write
 
 EVENTS = r"""
     import asyncio
@@ -38,19 +34,6 @@ EVENTS = r"""
 
     asyncio.run(main())
 """
-
-
-def open_stream(cluster, url):
-    def attempt():
-        with suppress(OSError):
-            return urllib.request.urlopen(url.rstrip("/") + "/events", timeout=PATIENCE_S)
-
-    return cluster.until("the stream is open", attempt)
-
-
-def read_to_end(stream):
-    with suppress(http.client.IncompleteRead, ConnectionError):
-        stream.read()
 
 
 @pytest.mark.both_control_planes

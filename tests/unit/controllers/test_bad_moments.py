@@ -4,7 +4,7 @@ import asyncio
 
 import pytest
 from tests.unit.controllers.evicting import budget, cordon, evict, evictions, told
-from tests.unit.controllers.migrating import MINUTE_S, node_of, saved, until
+from tests.unit.controllers.migrating import MINUTE_S, SAVED, annotated, node_of, own, saved, start, until
 from tests.unit.controllers.peers import (
     Cell,
     Stream,
@@ -172,3 +172,18 @@ async def test_a_time_that_somebody_gave_a_pod_on_a_lost_node_counts(cell: Cell)
     await cell.start()
     cell.silent.add("a")
     await cell.until(lambda: was_deleted(cell))
+
+
+@pytest.mark.parametrize(("times", "phase"), [(6, "Saved"), (7, "Failed")])
+async def test_a_periodic_checkpoint_waits_as_long_as_a_call_may_take(cell, times, phase):
+    blocker = text.blockers.call_running(export="k32_handle", ms=10000)
+    answers = [json_answer(504, reason="Timeout", blockers=[blocker]) for _ in range(times)]
+    cell.kubelets.nodes["a"].on_checkpoint = lambda: (
+        answers.pop() if answers else Stream(200, snapshot_bytes())
+    )
+    await annotated(cell, "kept", SAVED)
+    await start(cell)
+    phases = await until(
+        cell, lambda: {c["status"]["phase"] for c in own(cell, "periodic")} & {"Saved", "Failed"}
+    )
+    assert (phases, answers) == ({phase}, [])

@@ -24,10 +24,23 @@ Failure Operation::save() {
     if (is_temporary(failure)) {
         return failure;
     }
+    // A periodic one waits for a long call, such as a streamed response, unless that would delay another.
+    if (failure.code() == step::busy && is_periodic(checkpoint_) && is_last() &&
+        silences_++ < limits::pod_call_timeout_ms / limits::pod_freeze_timeout_ms) {
+        return controller_.poll(uid, 0);
+    }
     K32_TRY(write(failed_status(failure)));
     cluster_.event(pod_ ? pod_ : checkpoint_, names::event_component_controller, events::CheckpointFailed,
                    name_of(checkpoint_), checkpoint_.at("status.message"));
     return {};
+}
+
+bool Operation::is_last() const {
+    const Operation *last = nullptr;
+    for (const auto &other : controller_.operations_) {
+        last = other->pod_key == pod_key ? other.get() : last;
+    }
+    return last == this;
 }
 
 Failure Operation::try_save() {

@@ -60,7 +60,7 @@ class CheckpointController:
         preparation, turns = Preparation(client, placer), NodeTurns()
         self._snapshots = Snapshots(client, pods, limits)
         self._checks = Checks(client, preparation, placer, limits)
-        self._saves = Saves(preparation, self._snapshots, turns, self._retention, events)
+        self._saves = Saves(preparation, self._snapshots, turns, self._line, self._retention, events, limits)
         self._tools = Tools(
             preparation,
             self._snapshots,

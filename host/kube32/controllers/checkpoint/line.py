@@ -31,6 +31,10 @@ class Line:
         """Whether it is this Checkpoint's turn."""
         return self._waiting[record.pod_key][0] is record
 
+    def is_last(self, record: CheckpointRecord) -> bool:
+        """Whether no other Checkpoint waits for this one."""
+        return self._waiting[record.pod_key][-1] is record
+
     def of(self, key: Key) -> list[CheckpointRecord]:
         """The Checkpoints of a pod."""
         return self._waiting.get(key, [])

@@ -2,14 +2,15 @@
 
 from kube32.client.api import ApiError
 from kube32.client.events import EventRecorder
-from kube32.contract import text
-from kube32.controllers.checkpoint.failure import StepFailed
-from kube32.controllers.checkpoint.line import NodeTurns
+from kube32.contract import Limits, text
+from kube32.controllers.checkpoint.failure import Busy, StepFailed
+from kube32.controllers.checkpoint.line import Line, NodeTurns
 from kube32.controllers.checkpoint.preparation import Preparation
 from kube32.controllers.checkpoint.record import CheckpointRecord
 from kube32.controllers.checkpoint.retention import Retention
 from kube32.controllers.checkpoint.snapshot import Snapshots
 from kube32.formats.times import now_rfc3339
+from kube32.model.checkpoints import is_periodic
 from kube32.model.objects import node_of, version_of
 from kube32.model.programs import reference_of
 
@@ -22,25 +23,39 @@ class Saves:
         preparation: Preparation,
         snapshots: Snapshots,
         turns: NodeTurns,
+        line: Line,
         retention: Retention,
         events: EventRecorder,
+        limits: Limits,
     ) -> None:
         self._preparation = preparation
         self._snapshots = snapshots
         self._turns = turns
+        self._line = line
         self._retention = retention
         self._events = events
+        self._retries = limits.pod_call_timeout_ms // limits.pod_freeze_timeout_ms
 
     async def carry_out(self, record: CheckpointRecord) -> None:
         """Saves the pod, from the beginning also when an earlier try was broken off."""
         try:
-            await self._save(record)
+            await self._save_after_long_call(record)
         except StepFailed as error:
             await self._fail(record, error)
         except ApiError as error:
             if error.is_temporary:
                 raise
             await self._fail(record, StepFailed(text.failures.api(cause=error.message)))
+
+    async def _save_after_long_call(self, record: CheckpointRecord) -> None:
+        """A periodic one waits for a long call, such as a streamed response, unless that would delay another."""
+        for _ in range(self._retries):
+            try:
+                return await self._save(record)
+            except Busy:
+                if not is_periodic(record.obj) or not self._line.is_last(record):
+                    raise
+        return await self._save(record)
 
     async def _save(self, record: CheckpointRecord) -> None:
         pod = await self._preparation.pod(record)

@@ -142,18 +142,21 @@ class Freezer:
     async def hold(self, thread: PodThread | None, container: str, timeout_ms: int) -> None:
         """Freezes as `take` with `leave=frozen` does, which may follow: its snapshot has all events until then.
 
-        Raises NotMovable and FreezeTimeout.
+        It is for a node that stops, so it waits for a call that sleeps, or whose stream was ended, until the default
+        budget is over. Raises NotMovable and FreezeTimeout.
         """
         thread = _freezable(thread, container, [])
         held_before = thread.holds(MOVE)
         try:
-            await self._freeze(thread, container, MOVE, timeout_ms)
+            await self._freeze(thread, container, MOVE, timeout_ms, is_last_chance=True)
         except BaseException:
             if not held_before:
                 thread.thaw(MOVE)
             raise
 
-    async def _freeze(self, thread: PodThread, container: str, holder: str, timeout_ms: int) -> None:
+    async def _freeze(
+        self, thread: PodThread, container: str, holder: str, timeout_ms: int, *, is_last_chance: bool = False
+    ) -> None:
         try:
             frozen = thread.freeze(holder)
         except NotRunning:
@@ -163,8 +166,10 @@ class Freezer:
         if not frozen.done():
             await asyncio.wait([frozen], timeout=timeout_ms / 1000)
         # The stream's client may be all that keeps the call from returning.
-        if not frozen.done() and holder == MOVE and thread.close_stream():
-            await asyncio.wait([frozen], timeout=timeout_ms / 1000)
+        is_sleeping = is_last_chance and thread.instance.is_sleeping
+        if not frozen.done() and holder == MOVE and (thread.close_stream() or is_sleeping):
+            wait_ms = self._limits.pod_call_timeout_ms - timeout_ms if is_last_chance else timeout_ms
+            await asyncio.wait([frozen], timeout=wait_ms / 1000)
         if not _took_effect(thread, frozen, timeout_ms):
             raise NotMovable([text.blockers.restarted()])
         if holder == MOVE:

@@ -7,6 +7,7 @@ import re
 from collections import deque
 from collections.abc import Callable
 from dataclasses import replace
+from http import HTTPStatus
 from urllib.parse import urlsplit
 
 from kube32.contract import ABI, text
@@ -129,6 +130,7 @@ class CallFunctions:
             return _INVAL
         call = replace(request, body=data, capacity=capacity)
         status, found = self._wait(call)
+        self._waits.failed_calls += not 0 <= status < HTTPStatus.BAD_REQUEST
         if status < 0:
             self._log_failure(call.url, status, found.decode())
             found = b""
@@ -223,11 +225,13 @@ class CallFunctions:
 
     def _close(self, id_: int) -> None:
         if call := self._calls.by_id.pop(id_, None):
+            self._waits.failed_calls += call.has_error_status
             call.is_stalled = False
             call.abort()
 
     def _logged_result(self, call: OpenCall, result: int) -> int:
         if result < 0 and result != _AGAIN:
+            self._waits.failed_calls += 1
             self._log_failure(call.url, result, call.cause)
         return result
 
@@ -246,9 +250,11 @@ class CallFunctions:
             return _NOTSUP, b""
         answer = self._services.call_service(call)
         answer.add_done_callback(self._waits.wake)
-        if self._waits.until(answer.done, call.timeout_s):
-            return answer.result()
-        answer.cancel()
+        try:
+            if self._waits.until(answer.done, call.timeout_s):
+                return answer.result()
+        finally:
+            answer.cancel()
         if self._waits.interrupted:
             raise Interrupted
         return _TIMEOUT, b""

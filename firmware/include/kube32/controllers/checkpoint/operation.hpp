@@ -56,6 +56,7 @@ class Operation {
     // save.cpp
     Failure save();
     Failure try_save();
+    bool is_last() const;
 
     // move.cpp
     Failure move();
