@@ -92,12 +92,15 @@ Failure StateHandover::reconcile(std::string_view key) {
 }
 
 bool StateHandover::must_stop_first(const Value &deployment, const Value &old_pod) const {
-    const std::string_view target = deployment.str("spec.template.spec.nodeName");
+    const std::string workload = workload_of(old_pod);
+    std::string_view target = deployment.str("spec.template.spec.nodeName");
+    if (target.empty()) {
+        target = histories_[before_first(workload, ' ')].str("next");
+    }
     if (deployment.at("spec.replicas").integer(1) != 1 || !is_reachable(cluster, target)) {
         return false;
     }
-    return node_of(old_pod) != target && !home_of(cluster, old_pod).empty() &&
-           is_reachable(cluster, node_of(old_pod)) && generations(workload_of(old_pod));
+    return node_of(old_pod) != target && is_reachable(cluster, node_of(old_pod)) && generations(workload);
 }
 
 uint32_t StateHandover::prepare(const Value &pod, std::string_view target, Value &annotations) {
@@ -106,6 +109,14 @@ uint32_t StateHandover::prepare(const Value &pod, std::string_view target, Value
     }
     Value &history = history_of(pod);
     if (history["copying"]) {
+        return handover_poll_ms;
+    }
+    history.erase("next");
+    const std::string live = live_node(pod);
+    if (const Value deployment = deployment_of(cluster, pod);
+        deployment && live != target && is_reachable(cluster, live) && is_reachable(cluster, target)) {
+        history.set("next", target);
+        rollouts->add_after(key_of(deployment), handover_poll_ms);
         return handover_poll_ms;
     }
     const Value prepared = history.take("prepared");

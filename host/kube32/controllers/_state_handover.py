@@ -18,8 +18,8 @@ from kube32.client.informer import Informer
 from kube32.client.tasks import Tasks
 from kube32.contract import NAMES, Limits
 from kube32.controllers.lost_pods import is_lost
-from kube32.model.homes import home_of
 from kube32.model.objects import (
+    Key,
     Obj,
     annotation,
     controller_of,
@@ -27,6 +27,7 @@ from kube32.model.objects import (
     is_deleting,
     is_finished,
     is_true,
+    key_of,
     name_of,
     namespace_of,
     node_of,
@@ -63,6 +64,8 @@ class _History:
 
     workload: Workload
     last_node: str = ""
+    # The scheduler's choice for a pod that waits for the old one to stop.
+    next_node: str = ""
     # The node whose copy was out of reach, and the value that the workload got instead.
     missed_node: str = ""
     substitute: bytes | None = None
@@ -78,6 +81,8 @@ class StateHandover:
     def __init__(
         self, client: ApiClient, watches: dict[str, Informer], limits: Limits, events: EventRecorder
     ) -> None:
+        # Gets the key of a Deployment whose new pod waits for its old one to stop.
+        self.on_wait: Callable[[Key], None] = lambda _: None
         self._client = client
         self._pods, self._nodes, self._deployments = watches["Pod"], watches["Node"], watches["Deployment"]
         # A node that has failed is declared lost before this timeout.
@@ -126,15 +131,13 @@ class StateHandover:
             self._events.event(pod, "StaleState", node=newer)
 
     def must_stop_first(self, deployment: Obj, pods: list[Obj]) -> bool:
-        """Whether a program's old pod could still save state on one node while the new one starts on another."""
-        target = node_of(spec_of(deployment)["template"])
-        if spec_of(deployment).get("replicas", 1) != 1 or not self._is_reachable(target):
+        """Whether an old pod could still save state on one node while the new one starts on another."""
+        if spec_of(deployment).get("replicas", 1) != 1:
             return False
+        named = node_of(spec_of(deployment)["template"])
         return any(
-            node_of(pod) != target
-            and home_of(pod, deployment)
-            and self._is_reachable(node_of(pod))
-            and workload_of(pod).path in self._listed_paths
+            workload_of(pod).path in self._listed_paths
+            and self._is_elsewhere(pod, named or self._history_of(pod).next_node)
             for pod in pods
         )
 
@@ -145,6 +148,12 @@ class StateHandover:
             return Clearance()
         history = self._history_of(pod)
         if history.is_copying:
+            return Clearance(_POLL_S)
+        history.next_node = ""
+        deployment, live = self._deployment_of(pod), filter(_is_live, self._siblings(pod))
+        if deployment and any(self._is_elsewhere(other, target) for other in live):
+            history.next_node = target
+            self.on_wait(key_of(deployment))
             return Clearance(_POLL_S)
         prepared, history.prepared_node = history.prepared_node, ""
         if prepared == target and _now() < history.prepared_until:
@@ -192,6 +201,10 @@ class StateHandover:
     def _is_reachable(self, name: str) -> bool:
         node = self._nodes.get("", name) or {}
         return is_true(node, "Ready") and bool(status_of(node).get("addresses"))
+
+    def _is_elsewhere(self, pod: Obj, target: str) -> bool:
+        """Whether the pod is on another node than `target`, and its state could be copied there."""
+        return node_of(pod) != target and self._is_reachable(node_of(pod)) and self._is_reachable(target)
 
     def _generations(self, workload: Workload) -> dict[str, int]:
         """By node, the highest first."""

@@ -9,7 +9,7 @@ from tests.unit.controllers.peers import running
 from tests.unit.controllers.programs import PATH, active, deploy, drain, power_off, power_on, running_on, save
 
 from kube32.contract import NAMES
-from kube32.model.objects import annotation, name_of
+from kube32.model.objects import annotation, name_of, node_of
 from kube32.model.state_records import StateRecord
 from kube32.model.workloads import Workload
 
@@ -67,6 +67,30 @@ async def test_a_rollout_takes_the_value_that_the_old_pod_saves_as_it_stops(cell
     await save(cell, pod, b"11", 1)
     await delete(cell, pod)
     assert await until(cell, lambda: values) == [b"11"]
+
+
+@pytest.mark.parametrize("node", ["a", ""], ids=["pinned", "scheduled"])
+async def test_outside_a_project_the_old_pod_also_stops_before_its_value_is_copied(cell, node):
+    pod, values = await deploy(cell, node=node, project=""), values_at_start(cell, "b")
+    await save(cell, pod, b"10", 0)
+    await cordon(cell, "a")
+    template = {"metadata": {"annotations": {"restarted": "now"}}, "spec": {"nodeName": "b"} if node else {}}
+    await cell.client.patch("Deployment", "echo", {"spec": {"template": template}}, "default")
+    await asyncio.sleep(5)
+    assert not values and not any(map(node_of, active(cell)))
+    await save(cell, pod, b"11", 0)
+    await delete(cell, pod)
+    assert await until(cell, lambda: values) == [b"11"]
+
+
+async def test_a_rolling_update_on_the_same_node_starts_the_new_pod_first(cell):
+    pod = await deploy(cell, node="", project="")
+    await save(cell, pod, b"10", 0)
+    cell.kubelets.nodes["a"].on_pod = lambda _: None
+    restart = {"spec": {"template": {"metadata": {"annotations": {"restarted": "now"}}}}}
+    await cell.client.patch("Deployment", "echo", restart, "default")
+    await asyncio.sleep(5)
+    assert list(map(node_of, active(cell))) == ["a", "a"]
 
 
 async def test_the_scheduler_copies_it_to_the_node_that_it_has_to_choose(cell):

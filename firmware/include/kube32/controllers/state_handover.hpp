@@ -16,8 +16,10 @@ class StateHandover final : public Controller {
     // Starts the copy that the pod needs on `target`, if any. The pod need not exist yet.
     // Returns the milliseconds after which to check again, or 0 if it may go there now, with `annotations`.
     uint32_t prepare(const Value &pod, std::string_view target, Value &annotations);
-    // Whether a program's old pod could still save state on one node while the new one starts on another.
+    // Whether the old pod could still save state on one node while the new one starts on another.
     bool must_stop_first(const Value &deployment, const Value &old_pod) const;
+    // The Deployment controller, which is told when a new pod waits for its old one to stop.
+    Controller *rollouts = nullptr;
 
     void changed(api::Kind kind, const Value &old, const Value &now) override;
     // Records the Event of a pod that starts without its newest state.
@@ -37,8 +39,9 @@ class StateHandover final : public Controller {
     async::Task<void> hand_over(Value pod, std::string target);
     async::Task<Value> copy_newest(const Value &pod, std::string_view target, const Value &nodes);
 
-    // By workload path: {workload, last, missed, substitute, copying, reported, prepared, until}. `missed` is
-    // the node whose copy was out of reach, and `substitute` a checksum of the value that was used instead.
+    // By workload path: {workload, last, next, missed, substitute, copying, reported, prepared, until}.
+    // `next` is the scheduler's choice for a pod that waits for the old one to stop. `missed` is the node
+    // whose copy was out of reach, and `substitute` a checksum of the value that was used instead.
     Value histories_;
     Value warnings_; // by pod key, the node that its Event has to name
 };

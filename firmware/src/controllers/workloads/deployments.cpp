@@ -72,6 +72,7 @@ class DeploymentController final : public WorkloadController {
   public:
     explicit DeploymentController(Cluster &in)
         : WorkloadController(in, Kind::Deployment, names::event_component_deployments, template_hash_label) {
+        cluster.handover->rollouts = this;
         watch_pods_and_owners();
     }
 

@@ -113,6 +113,29 @@ async def rollout(s: Session, a: ScriptedKubelet, b: ScriptedKubelet) -> None:
     s.expect("the new pod's node and state", (node_of(new), _take_writes(b)), (b.name, [(4, b"last")]))
 
 
+@with_kubelets("a", "b")
+async def scheduled_rollout(s: Session, a: ScriptedKubelet, b: ScriptedKubelet) -> None:
+    """Outside a project too, the old pod stops first if the scheduler chooses another node for the new one."""
+    selectors = [{"kubernetes.io/hostname": node.name} for node in (a, b)]
+    template = stand_ins.template(
+        "app", schedulerName=None, nodeSelector=selectors[0], tolerations=stand_ins.tolerations(s)
+    )
+    spec = {"selector": {"matchLabels": {"app": "app"}}, "template": template}
+    s.delete_afterwards("Deployment", "app")
+    workload = Workload(
+        f"{s.namespace}/deployments/app", uid_of(await s.create("Deployment", "app", spec=spec))
+    )
+    (old,) = await stand_ins.active_pods(s, "app", 1, lambda found: node_of(found[0]) == a.name)
+    await stand_ins.set_ready(s, old)
+    await _store(s, a, workload, 0, b"early")
+    await s.patch("Deployment", "app", spec={"template": {"spec": {"nodeSelector": selectors[1]}}})
+    await s.wait("Pod", name_of(old), "to be deleted", is_deleting)
+    await _store(s, a, workload, 0, b"last")
+    await s.call("DELETE", f"{s.path('Pod', name_of(old))}?gracePeriodSeconds=0")
+    await stand_ins.active_pods(s, "app", 1, lambda found: node_of(found[0]) == b.name)
+    s.expect("the new pod's state", _take_writes(b), [(1, b"last")])
+
+
 @scenario("Deployment", disruptive=True)
 async def blocked_return(s: Session) -> None:
     """A displaced program reports why it cannot return. If it crashes where it is, it restarts at home."""

@@ -79,6 +79,8 @@ class DeploymentController:
         self._control = PodControl(client, self._owned, events, _KIND, tells=False)
         self._written = Written(client, _KIND)
         self._later = Later(self._queue.add)
+        if handover is not None:
+            handover.on_wait = self._look_at
         # By uid: when the rollout last progressed, on our own clock, and why pods could not be created or deleted.
         self._progress: dict[str, float] = {}
         self._failures: dict[str, tuple[str, str]] = {}
