@@ -58,24 +58,21 @@ bool is_local(std::string_view host) {
     return !contains(name, ".") || is_digits(after_last(name, '.'));
 }
 
-// Why a browser's command is refused, or nothing. Browsers send Sec-Fetch-Site only to https and to
-// localhost. Elsewhere, Origin must name the Host.
-std::string_view refusal_of_page(const net::RequestHead &request, bool names_host) {
-    if (request.method == "GET" || request.method == "HEAD") {
-        return {};
-    }
+// Why a browser's request is refused, or nothing. Browsers send Sec-Fetch-Site only to https and to
+// localhost. Elsewhere, Origin must name the Host. A GET has no Origin, but no page can remove
+// Accept-Language.
+std::string_view refusal_of_page(const net::RequestHead &request, const ServicePort &port) {
+    const bool is_command = port.is_device && request.method != "GET" && request.method != "HEAD";
     if (const auto site = request.headers.find("sec-fetch-site")) {
-        return *site == "same-origin" || *site == "none" ? "" : text::devices::cross_site.text;
+        return !is_command || *site == "same-origin" || *site == "none" ? "" : text::devices::cross_site.text;
     }
     const auto origin = request.headers.find("origin");
-    if (!origin) {
-        return {};
-    }
     const std::string_view host = request.headers.find("host").value_or("");
-    if (!net::same_name(after_last(*origin, '/'), host)) {
+    if (is_command && origin && !net::same_name(after_last(*origin, '/'), host)) {
         return text::devices::cross_site.text;
     }
-    return names_host || is_local(host) ? "" : text::devices::unnamed_host.text;
+    const bool is_browser = origin || request.headers.find("accept-language");
+    return !is_browser || port.names_host || is_local(host) ? "" : text::devices::unnamed_host.text;
 }
 
 enum class Got : uint8_t { whole, too_large, too_much, late, broken };
@@ -211,7 +208,7 @@ async::Task<PodAnswer> Door::ask(net::Exchange &exchange) {
         co_return instead;
     }
     const std::string_view refusal =
-        port->is_device ? refusal_of_page(exchange.request, port->names_host) : "";
+        port->is_device || port->is_page ? refusal_of_page(exchange.request, *port) : "";
     if (!refusal.empty()) {
         co_return in_words(403, refusal);
     }

@@ -105,6 +105,7 @@ ServicePort read(JsonView service, JsonView row) {
     port.waits = row["waits"].is("true");
     port.is_sticky = service["sticky"].is("true");
     port.is_device = service["device"].is("true");
+    port.is_page = service["page"].is("true");
     port.streams = service["streams"].text();
     for (const JsonView endpoint : row["endpoints"]) {
         port.endpoints.push_back({endpoint["pod"].text(), endpoint["node"].text()});

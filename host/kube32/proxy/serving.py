@@ -98,11 +98,13 @@ class Listener(HttpListener):
             return always(failed(failure_in_words(HTTPStatus.NOT_FOUND, words)))
         key = backend.namespace, backend.service, backend.port
         port = self._forwarder.table.find(*key)
+        if port and (port.is_device or port.is_page):
+            cause = refusal_of_page(request, is_device=port.is_device, names_host=backend.names_host)
+            if cause:
+                return always(failed(failure_in_words(HTTPStatus.FORBIDDEN, cause)))
         has_streams = backend.topics or (port and port.streams)
         if has_streams and request.method == "GET" and (feed := self._feed(host, path)):
             return partial(self._view, key, feed, partial(self._feed, host, path))
-        if port and port.is_device and (cause := refusal_of_page(request, names_host=backend.names_host)):
-            return always(failed(failure_in_words(HTTPStatus.FORBIDDEN, cause)))
         return partial(self._forward, *key)
 
     def _feed(self, host: str, path: str) -> Feed | None:

@@ -36,7 +36,7 @@ class ServicePort:
     """A port of a Service. `node_port` is 0 if it has none. `waits`: one of the pods is frozen or moves.
 
     `sticky`: a client's requests all go to the same pod, while there is that pod. `address` is the Service's clusterIP,
-    "" if it has none. `is_device`: the Service selects the drivers of Devices.
+    "" if it has none. `is_device`: the Service selects the drivers of Devices. `is_page`: it selects a project's page.
     """
 
     namespace: str
@@ -50,6 +50,7 @@ class ServicePort:
     address: str = ""
     is_device: bool = False
     streams: Streams = field(default_factory=dict, hash=False)
+    is_page: bool = False
 
     @property
     def key(self) -> tuple[str, str, int]:
@@ -155,6 +156,7 @@ def _ports(service: Obj) -> Iterator[ServicePort]:
             _text(service.get("address", "")),
             service.get("device") is True,
             event_streams.parse(_text(service.get("streams", ""))),
+            service.get("page") is True,
         )
 
 

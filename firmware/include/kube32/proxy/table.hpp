@@ -27,6 +27,7 @@ struct ServicePort {
     bool is_sticky = false; // a client's requests all go to the same pod, while there is that pod
     std::vector<Endpoint> endpoints;
     bool is_device = false;  // the Service selects the drivers of Devices
+    bool is_page = false;    // it selects a project's page
     std::string streams;     // the annotation kube32.io/event-stream
     bool names_host = false; // the Ingress rule that has led here is not for any host
 

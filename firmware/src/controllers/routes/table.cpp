@@ -185,9 +185,10 @@ class RouteWriter {
         if (is_closed_ && !is_device && !spec["selector"].has(names::label_rules)) {
             return;
         }
-        write_item(make_json("{address:?,device:?,name:$,namespace:$,streams:?,ports:[]}",
+        write_item(make_json("{address:?,device:?,name:$,namespace:$,page:?,streams:?,ports:[]}",
                              spec.is("clusterIP", "None") ? Value::none() : spec["clusterIP"], is_device,
                              name_of(service), namespace_of(service),
+                             spec["selector"][names::label_component] == names::component_page,
                              annotation(service, names::ann_event_stream)),
                    2);
         const std::vector<PodFacts> pods = pods_of_service(cluster_, service);

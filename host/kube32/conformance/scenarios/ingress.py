@@ -9,8 +9,10 @@ from kube32.conformance.errors import Skipped
 from kube32.conformance.listeners import NO_RESPONSE, Listener
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import Session
+from kube32.contract import NAMES
 from kube32.model.objects import Obj
 
+_BROWSER = "Accept-Language: en\r\n"
 _COMMAND = b'{"action":"absent"}'
 
 
@@ -235,7 +237,7 @@ async def node_ports(s: Session) -> None:
 
 @scenario("Device", "Ingress", on_node=True, pods=1, may_skip=True)
 async def cross_site_commands(s: Session) -> None:
-    """A web page of another site can read a Device, but not operate it."""
+    """A web page of another site can send a GET to a Device, but not operate it."""
     chip = s.namespace  # its name is also a path, which no other Ingress may have
     node, host = await listeners.ingress(s), f"{chip}.{s.namespace}"
     await s.create(
@@ -285,5 +287,31 @@ async def _rebound_commands(s: Session, node: Listener, chip: str) -> None:
             response = await listener.ask(path, host, "POST", f"Origin: http://{host}\r\n", _COMMAND)
             s.expect(f"{label}: a page at {host} is refused", response.code == 403, is_refused)
             s.observe(f"{label}: a page at {host}", response.body if is_refused else response.code)
+            response = await listener.ask(path, host, "GET", _BROWSER)
+            s.expect(f"{label}: a read at {host} is refused", response.code == 403, is_refused)
         response = await listener.ask(path, "other.example", "POST", "", _COMMAND)
         s.expect(f"{label}: a script is refused", response.code == 403, False)
+
+
+@scenario("Ingress", "Service", on_node=True, pods=1, may_skip=True)
+async def rebound_page(s: Session) -> None:
+    """A browser reaches a project's page at a public host name only through a rule that names it."""
+    node, labels = await listeners.ingress(s), {NAMES.label_component: NAMES.component_page}
+    await _backend(s, "web")
+    await s.patch("Pod", "web", metadata={"labels": labels})
+    service = await s.create(
+        "Service", "page", spec={"type": "NodePort", "selector": labels, "ports": [{"port": 80}]}
+    )
+    node_port = Listener(s, node.host, service["spec"]["ports"][0]["nodePort"])
+    await _expose(s, "page")
+    await node_port.until(200, "/", "other.example")
+    await node.until(200, "/", f"page.{s.namespace}")
+    for label, listener, host, method, headers, code in (
+        ("a read", node_port, "other.example", "GET", _BROWSER, 403),
+        ("a login", node_port, "other.example", "POST", "Origin: http://other.example\r\n", 403),
+        ("a local name", node_port, "devkit.local", "GET", _BROWSER, 200),
+        ("behind a proxy", node_port, "10.0.0.1", "POST", "Origin: http://home.example\r\n", 200),
+        ("behind TLS", node_port, "home.example", "GET", f"{_BROWSER}Sec-Fetch-Site: none\r\n", 200),
+        ("a named host", node, f"page.{s.namespace}", "GET", _BROWSER, 200),
+    ):
+        s.expect(label, (await listener.ask("/", host, method, headers)).code, code)

@@ -224,8 +224,11 @@ def _service(service: Obj, slices: list[Obj], late: _Late) -> Obj:
         row["address"] = address
     if spec_of(service).get("sessionAffinity") == "ClientIP":
         row["sticky"] = True
-    if {NAMES.label_device, NAMES.label_driver} & (spec_of(service).get("selector") or {}).keys():
+    selector = spec_of(service).get("selector") or {}
+    if {NAMES.label_device, NAMES.label_driver} & selector.keys():
         row["device"] = True
+    if selector.get(NAMES.label_component) == NAMES.component_page:
+        row["page"] = True
     if streams := annotation(service, NAMES.ann_event_stream):
         row["streams"] = streams
     return row
