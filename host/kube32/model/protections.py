@@ -61,8 +61,12 @@ def _restricts(key: str, value: str) -> bool:
         return value != "true"
     if value == f"{_EVERY_ADDRESS}/0" and _has_word(name, "allow_list_words"):
         return False
-    is_guard = _has_word(name, "guard_words") and not _has_word(name, "guard_exceptions")
-    return is_guard and _has_word(key, "proxy_words") and value not in ("", *LISTS["open_values"])
+    if _has_word(key, "proxy_words"):
+        is_guard = _has_word(name, "guard_words")
+    else:
+        names_author = "author" in name and "authori" not in name
+        is_guard = _has_word(name, "access_words") and not names_author
+    return is_guard and not _has_word(name, "guard_exceptions") and value not in ("", *LISTS["open_values"])
 
 
 def _has_word(name: str, words: str) -> bool:

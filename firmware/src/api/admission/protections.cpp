@@ -4,6 +4,7 @@
 #include "kube32/api/formats/protections.hpp"
 #include "kube32/generated/abi.hpp"
 #include "kube32/generated/messages_protections.hpp"
+#include "kube32/generated/names.hpp"
 #include "kube32/wasm/grants.hpp"
 
 namespace kube32::api {
@@ -46,6 +47,19 @@ std::string refusal_by_claims(const Cluster &cluster, const Value &pod) {
     return {};
 }
 
+// No scheduler sees a pod that names its node. For a project, `deploy --node` overrides the selector.
+std::string refusal_by_node(const Cluster &cluster, const Value &pod) {
+    const Value node = cluster.get(Kind::Node, node_of(pod));
+    if (!labels_of(node) || has_labels(labels_of(node), pod.at("spec.nodeSelector"))) {
+        return {};
+    }
+    const Value &reference = controller_of(pod);
+    const Value owner = cluster.get(reference.is("kind", "Job") ? Kind::Job : Kind::Deployment,
+                                    namespace_of(pod), reference.str("name"));
+    const bool is_of_project = labels_of(owner ? owner : pod).has(names::label_project);
+    return is_of_project ? std::string() : say(text::protections::node_selector, node_of(pod));
+}
+
 } // namespace
 
 Failure refuse_unenforced(const Resource &resource, const Value &old, const Value &object) {
@@ -63,6 +77,9 @@ Failure check_new_pod(const Cluster &cluster, const Value &pod) {
     const Value account =
         cluster.get(Kind::ServiceAccount, namespace_of(pod), pod.str("spec.serviceAccountName"));
     std::string cause = refusal_by_namespace(cluster, pod);
+    if (cause.empty()) {
+        cause = refusal_by_node(cluster, pod);
+    }
     if (cause.empty()) {
         cause = unenforced(Kind::ServiceAccount, account) ? say(text::protections::mountable_secrets)
                                                           : refusal_by_claims(cluster, pod);

@@ -26,9 +26,11 @@ bool restricts(std::string_view key, std::string_view value) {
     if (value == "0.0.0.0/0" && has_word(name, admission::allow_list_words)) {
         return false;
     }
-    const bool is_guard =
-        has_word(name, admission::guard_words) && !has_word(name, admission::guard_exceptions);
-    return is_guard && has_word(key, admission::proxy_words) && !value.empty() &&
+    const bool names_author = contains(name, "author") && !contains(name, "authori");
+    const bool is_guard = has_word(key, admission::proxy_words)
+                              ? has_word(name, admission::guard_words)
+                              : has_word(name, admission::access_words) && !names_author;
+    return is_guard && !has_word(name, admission::guard_exceptions) && !value.empty() &&
            !admission::open_values.has(value);
 }
 

@@ -2,8 +2,18 @@
 
 from kube32.api.admission.problems import Problems
 from kube32.api.status import forbidden_because
-from kube32.contract import ABI, Limits, Resource, resource_of, text
-from kube32.model.objects import Obj, containers, is_finished, labels_of, name_of, namespace_of, spec_of
+from kube32.contract import ABI, NAMES, Limits, Resource, resource_of, text
+from kube32.model.objects import (
+    Obj,
+    containers,
+    controller_of,
+    is_finished,
+    labels_of,
+    name_of,
+    namespace_of,
+    node_of,
+    spec_of,
+)
 from kube32.model.protections import unenforced
 from kube32.store import Store
 
@@ -21,8 +31,10 @@ def refuse_unenforced(resource: Resource, old: Obj | None, new: Obj, limits: Lim
 
 
 def check_new_pod(store: Store, pod: Obj) -> None:
-    """Raises ApiFailure 403 if its Namespace, its ServiceAccount or one of its PVCs forbids the pod."""
-    cause = _by_namespace(store, pod) or _by_account(store, pod) or _by_claims(store, pod)
+    """Raises ApiFailure 403 if its Namespace, its node, its ServiceAccount or one of its PVCs forbids the pod."""
+    cause = (
+        _by_namespace(store, pod) or _by_node(store, pod) or _by_account(store, pod) or _by_claims(store, pod)
+    )
     if cause:
         raise forbidden_because(resource_of("Pod"), name_of(pod), cause)
 
@@ -43,6 +55,18 @@ def _by_namespace(store: Store, pod: Obj) -> str:
             if any(grant.asked(set(), {capability}) for grant in ABI.grants.values()):
                 return text.protections.pod_security(capability=capability)
     return ""
+
+
+def _by_node(store: Store, pod: Obj) -> str:
+    """No scheduler sees a pod that names its node. For a project, `deploy --node` overrides the selector."""
+    labels = labels_of(_stored(store, "Node", "", node_of(pod)))
+    if not labels or (spec_of(pod).get("nodeSelector") or {}).items() <= labels.items():
+        return ""
+    reference = controller_of(pod) or {}
+    kind = "Job" if reference.get("kind") == "Job" else "Deployment"
+    owner = _stored(store, kind, namespace_of(pod), reference.get("name", ""))
+    is_of_project = NAMES.label_project in labels_of(owner or pod)
+    return "" if is_of_project else text.protections.node_selector(node=node_of(pod))
 
 
 def _by_account(store: Store, pod: Obj) -> str:

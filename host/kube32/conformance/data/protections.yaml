@@ -10,6 +10,8 @@ ingresses:
       nginx.ingress.kubernetes.io/cors-allow-origin: "*", traefik.ingress.kubernetes.io/router.entrypoints: web, example.com/author: a}}]
   - [422, TRY, Ingress, {annotations: {nginx.ingress.kubernetes.io/denylist-source-range: 0.0.0.0/0}}]
   - [201, TRY, Ingress, {annotations: {nginx.ingress.kubernetes.io/whitelist-source-range: 0.0.0.0/0}}]
+  - [422, TRY, Ingress, {annotations: {example.com/basic-auth: a, example.com/authorization: a, example.com/ip-allowlist: 192.0.2.1}}]
+  - [201, TRY, Ingress, {annotations: {example.com/authors: a, example.com/auth: "off", cert-manager.io/cluster-issuer: a}}]
   - [201, ADD, Ingress]
   - [422, EDIT, Ingress/sample, {annotations: {konghq.com/plugins: a}}]
 services:

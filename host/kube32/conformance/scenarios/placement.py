@@ -73,6 +73,13 @@ async def node_affinity(s: Session) -> None:
         {"weight": weight, "preference": _term("zone", "In", zone)} for weight, zone in ((1, "a"), (5, "b"))
     ]
     await _place(s, "preferred", b, affinity={"nodeAffinity": {_PREFERRED: preferences}})
+    for node, code in ((a, 403), (b, 201)):
+        pod = stand_ins.template("named", nodeName=node.name, nodeSelector={"only": "b"})
+        pod["metadata"]["name"] = "named"
+        response = await s.send(
+            "POST", f"{s.path('Pod')}?dryRun=All", {"apiVersion": "v1", "kind": "Pod", **pod}
+        )
+        s.expect(f"a nodeName with a nodeSelector: {code}", response.code, code)
     await _place(s, "gated", "gate", "gated", schedulingGates=[{"name": "a"}])
     await s.patch("Pod", "gated", spec={"schedulingGates": None})
     await s.wait("Pod", "gated", "to be bound", node_of)
