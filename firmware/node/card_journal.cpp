@@ -19,6 +19,8 @@ namespace kube32::node {
 
 namespace {
 
+// A user creates it to ask for the move.
+constexpr char card_store_folder[] = "kube32/store";
 constexpr char card_journal_file[] = "kube32/store/journal.img";
 // The same random number in both places pairs the card with its board.
 constexpr char card_id_file[] = "kube32/store/id";
@@ -144,7 +146,6 @@ async::Task<Error> pair_card(hardware::SlotCard &card, const std::string &id) {
                             card.absolute(card_journal_file));
     }
     if (result == abi::K32_ERR_NOENT) {
-        co_await card.make_directory("kube32/store");
         co_await card.create(card_id_file);
         result = co_await card.write(card_id_file, 0, as_bytes(id));
     }
@@ -156,6 +157,10 @@ async::Task<Error> pair_card(hardware::SlotCard &card, const std::string &id) {
 async::Task<Error> open_card_journal(async::Loop &loop, Flash &journal, Flash &modules,
                                      hardware::SlotCard &card, size_t psram_bytes, Machine &machine,
                                      std::unique_ptr<Flash> &into) {
+    const int32_t folder = co_await card.size(card_store_folder);
+    if (folder != abi::K32_ERR_ISDIR) {
+        co_return Error();
+    }
     if (psram_bytes < limits::cluster_large_psram_bytes) {
         machine.report(words(text::card::journal_stays, text::card::journal_psram.text));
         co_return Error();

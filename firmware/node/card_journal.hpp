@@ -18,7 +18,8 @@ inline constexpr size_t card_journal_bytes = 4 << 20;
 // A file in the internal flash, which exists once the objects are on the card.
 inline constexpr std::string_view card_journal_mark = "/store/on-card";
 
-// Sets `into` unless the objects stay in the internal `journal`. The first boot with a card moves them.
+// Sets `into` unless the objects stay in the internal `journal`. The first boot with a card that has the
+// folder kube32/store moves them.
 async::Task<Error> open_card_journal(async::Loop &loop, Flash &journal, Flash &modules,
                                      hardware::SlotCard &card, size_t psram_bytes, Machine &machine,
                                      std::unique_ptr<Flash> &into);

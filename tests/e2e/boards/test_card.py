@@ -105,12 +105,16 @@ def test_an_asset_larger_than_the_heap_is_pushed_and_served(desk, tmp_path):
             desk.cli("move", "web", "--to", node)
 
 
-def test_the_journal_moves_to_the_card_and_needs_it_from_then_on(tmp_path_factory):
+def test_the_journal_moves_to_a_prepared_card_and_needs_it_from_then_on(tmp_path_factory):
     with closing(Devkit(tmp_path_factory.mktemp("journal"))) as devkit:
         card = devkit.folder / "control/card"
         with_card = ("--psram", "8Mi", "--hardware", "cardputer")
-        for name, arguments in (("flash", ()), ("card", with_card)):
-            process = devkit.boot(*arguments)
+        card.mkdir(parents=True)
+        for name in ("flash", "card"):
+            assert not list(card.rglob("journal.img"))
+            if name == "card":
+                (card / "kube32/store").mkdir(parents=True)
+            process = devkit.boot(*with_card)
             devkit.put(name, f"written to {name}")
             devkit.cli("push", "examples/counter/counter.wasm", "--name", name)
             process.stop(signal.SIGKILL)
