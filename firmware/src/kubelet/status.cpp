@@ -253,7 +253,8 @@ void write_conditions(JsonWriter &json, const client::Object &pod, PodRecord &re
         write(json, mine[number], before, record.transitions[number]);
     }
     constexpr std::string_view engine_type = names::condition_native_code;
-    if (EngineRecord *engine = record.engine.get()) {
+    // Why a pod still runs as bytecode, such as Compiling, no longer holds once it has ended.
+    if (EngineRecord *engine = record.engine.get(); engine != nullptr && (engine->is_native || !ended)) {
         write(json, {engine_type, engine->is_native, engine->reason, engine->message}, before,
               engine->transition);
     }

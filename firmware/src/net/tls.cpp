@@ -207,13 +207,17 @@ struct Tls::Context {
         mbedtls_ssl_set_bio(&ssl, this, send, receive, nullptr);
     }
     ~Context() {
-        is_closing = true;
-        mbedtls_ssl_close_notify(&ssl);
+        notify_close();
         mbedtls_ssl_free(&ssl);
     }
     Context(const Context &) = delete;
     Context &operator=(const Context &) = delete;
 
+    void notify_close() {
+        if (!std::exchange(is_closing, true)) {
+            mbedtls_ssl_close_notify(&ssl);
+        }
+    }
     int set_up() {
         const heap::LargeOffBoard fixed_buffers(MBEDTLS_SSL_OUT_CONTENT_LEN); // see RecordBuffer
         return mbedtls_ssl_setup(&ssl, &state->config);
@@ -438,6 +442,7 @@ class Tls::Session final : public Stream {
         co_return true;
     }
 
+    void end_writes() override { context_->notify_close(); }
     void hang_up() override { socket_.hang_up(); }
     void reset_on_close() override { socket_.reset_on_close(); }
     bool was_reset() override { return socket_.was_reset(); }

@@ -98,4 +98,6 @@ TEST_CASE("a pod's status shows its engine, and not that of an earlier boot") {
     record.engine =
         std::make_unique<kubelet::EngineRecord>(kubelet::EngineRecord{false, "NoFlash", "why", {}});
     CHECK(shown() == "False NoFlash");
+    record.is_failed = true;
+    CHECK(shown().empty());
 }

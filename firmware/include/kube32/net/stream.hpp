@@ -35,6 +35,8 @@ class Stream {
     virtual void reset_on_close() {}
     // Whether the peer has reset the connection. What it sent before may still be unread.
     virtual bool was_reset() { return false; }
+    // Tells the peer of a TLS session that nothing more is written. Reading goes on.
+    virtual void end_writes() {}
     // Nothing more is read: whoever waits for the peer finds the end.
     virtual void hang_up() {}
     // The common name of the peer's certificate, if its CA was checked.

@@ -78,6 +78,7 @@ class TlsConnection final : public StreamConnection {
   private:
     bool is_writable() const override { return unsent_.size() < limits::pod_socket_send_bytes; }
     bool is_delivered() const override;
+    void wake() override;
     void drop(bool is_abrupt) override;
     async::Task<void> read_all();
     async::Task<void> write_all();

@@ -64,6 +64,14 @@ bool TlsConnection::is_delivered() const {
     return !has_unsent_.is_set() && StreamConnection::is_delivered();
 }
 
+// After a close. The alert waits until the socket is sure to have space for it.
+void TlsConnection::wake() {
+    if (error_ == 0 && is_delivered()) {
+        stream_->end_writes();
+    }
+    StreamConnection::wake();
+}
+
 void TlsConnection::drop(bool is_abrupt) {
     if (is_abrupt) {
         stream_->reset_on_close();

@@ -14,7 +14,7 @@ from kube32.conformance.scenario import scenario
 from kube32.conformance.scenarios.egress import _needs_this_computer, _node_that_may_reach
 from kube32.conformance.session import Session
 from kube32.conformance.simulator import SIMULATOR
-from kube32.contract import NAMES
+from kube32.contract import ABI, NAMES
 from kube32.model.objects import Obj
 
 _CONNECT, _ACCEPT, _STATUS, _TLS = "k32_net_connect", "k32_net_accept", "k32_net_status", "k32_net_tls"
@@ -261,6 +261,13 @@ async def tls(s: Session) -> None:
             *(((_CLOSE, id_), 0) for id_ in (1, 2)),
         )
         s.expect("what the peer reads", await _read(s, reader, 6), b"secret")
+    await pod.expect("start", ((_CONNECT, 1, address, private.port, 0), 0), ((_TLS, 1, "", "", 0), 0))
+    await _becomes(pod, 1, _WRITABLE)
+    reader, _ = await private.accept()
+    await pod.expect("a close", ((_SEND, 1, "last"), 4), ((_CLOSE, 1), 0))
+    # No further socket is opened, which would end the lingering.
+    async with asyncio.timeout(ABI.limits["net_linger_ms"] / 1000 - 1):
+        s.expect("the peer sees the end before the lingering is over", await reader.read(), b"last")
     for port, arguments, error in (
         (private.port, (name, "", _VERIFY), Errors.CERT),
         (known.port, (name, own[0], _VERIFY), Errors.CERT),
