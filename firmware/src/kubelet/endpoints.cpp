@@ -344,7 +344,7 @@ async::Task<void> Endpoints::events(Request request) {
         co_return;
     }
     if (only.empty()) { // other pods may have a channel of this name
-        node_.surroundings.channels().feed(request.segments[1], request.segments[2], as_bytes(payload));
+        registry_.feed(node_.surroundings.channels(), request.segments[1], request.segments[2], payload);
     }
     if (only.empty() || only == names::viewers_pod) {
         services_.viewers().send(request.segments[1], request.segments[2], payload);

@@ -340,7 +340,7 @@ std::string Kubelet::State::deliver_locally(const std::string &space, const std:
     if (!services_.table().has_local_events() || topic.starts_with(mqtt::contract::pod_prefix)) {
         return {};
     }
-    channels_.feed(space, topic, as_bytes(payload));
+    registry_.feed(channels_, space, topic, payload);
     services_.viewers().send(space, topic, payload);
     std::string served(",");
     for (const PodPtr &pod : registry_.all()) {

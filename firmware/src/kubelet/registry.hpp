@@ -3,6 +3,8 @@
 
 #include "pod.hpp"
 
+#include "kube32/generated/messages.hpp"
+
 #include <algorithm>
 #include <map>
 
@@ -58,6 +60,18 @@ class Registry {
             }
         }
         return taken;
+    }
+    // Copies an event to the channel of its topic, and tells the pods that have it open if that fails.
+    void feed(wasm::ChannelHub &channels, const std::string &space, const std::string &topic,
+              const std::string &payload) {
+        if (channels.feed(space, topic, as_bytes(payload))) {
+            return;
+        }
+        for (const auto &[key, pod] : pods_) {
+            if (pod->space() == space && pod->has_channel(topic)) {
+                pod->report_dropped(topic, text::statuses::event_no_channel.text);
+            }
+        }
     }
     // The node could not take an event: tells the pods that would have got it.
     void report_dropped(const std::string &space, const std::string &topic, const std::string &only,

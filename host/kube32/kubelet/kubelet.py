@@ -241,6 +241,7 @@ class Kubelet:
         pods_dir = self._data_dir / "pods"
         channels = ChannelHub(self._limits)
         self.registry.feed = channels.feed
+        self.registry.has_channel = channels.is_open
         return NodeServices(
             node_name=self.name,
             facts=NodeFacts(self._options.node_ip, self._options.allocatable(self._limits)),

@@ -32,6 +32,10 @@ class ChannelHub:
         """A pod's channels, none open yet."""
         return ChannelTable(self, namespace)
 
+    def is_open(self, namespace: str, name: str) -> bool:
+        """Whether any pod has the channel open."""
+        return (namespace, name) in self._queues
+
     def feed(self, namespace: str, name: str, message: bytes) -> bool:
         """Puts in what was published on the topic `name`; False if nobody has the channel open, or it is full."""
         with self.lock:

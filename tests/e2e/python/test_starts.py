@@ -204,6 +204,14 @@ def test_a_first_call_works_with_four_files_open(tmp_path):
     assert with_devices(tmp_path, main, lambda ms: READING).run(100).log == ["{'temperature_c': 22} 0"]
 
 
+def test_a_failed_call_keeps_its_error_number_with_four_files_open(tmp_path):
+    main = (
+        "import requests\nfiles = [open('/tmp/%d' % n, 'w') for n in range(4)]\n"
+        "try:\n    requests.get('http://a/')\nexcept OSError as error:\n    print(error.errno)"
+    )
+    assert start(tmp_path, main, DEVICES, answer=lambda _: [-110]).run(100).log == ["110"]
+
+
 def test_a_device_that_the_code_does_not_name_leaves_the_program_as_it_is(tmp_path):
     main = "from kube32 import Device\nDevice('water').read()"
     alone = "devices: {water: {driver: ds18b20, pins: {pin: 14}}}"

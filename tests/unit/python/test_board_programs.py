@@ -90,6 +90,20 @@ def test_strftime_is_that_of_cpython(seconds):
     assert Pod(source).log == [time.strftime(pattern, time.gmtime(seconds))]
 
 
+@pytest.mark.parametrize(
+    "call",
+    [
+        "hostname('a')",
+        "WLAN().config(pm=0)",
+        "WLAN().ifconfig(('10.0.0.2',) * 4)",
+        "WLAN().ipconfig(dhcp4=False)",
+    ],
+)
+def test_the_log_reports_once_that_network_settings_have_no_effect(call):
+    (line,) = Pod(f"import network\nnetwork.WLAN().ifconfig()\nnetwork.{call}\nnetwork.{call}").log
+    assert "settings have no effect" in line
+
+
 def test_each_pod_has_its_own_mac_address():
     source = (
         "import network\nstation = network.WLAN()\nprint(station.config('mac').hex(), station.status('rssi'))"

@@ -26,8 +26,10 @@ if not _k32.getenv("K32_HTTP_OPEN"):
 
 def _checked(value: int) -> int:
     if value < 0:
-        from _http_errors import error
-
+        try:
+            from _http_errors import error
+        except OSError:  # an import needs a free file handle
+            error = OSError
         raise error(-value)
     return value
 

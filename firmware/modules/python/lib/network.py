@@ -8,8 +8,15 @@ STA_IF, AP_IF = 0, 1
 STAT_IDLE, STAT_CONNECTING, STAT_GOT_IP, STAT_NO_AP_FOUND, STAT_WRONG_PASSWORD = 1000, 1001, 1010, 201, 202
 
 
+def _ignore(setting: object) -> None:
+    if setting and "warned" not in _state:
+        _state["warned"] = True
+        print("network: settings have no effect, because the node manages the network")
+
+
 def hostname(name: str = "") -> str:
     """The pod's name, which cannot be changed."""
+    _ignore(name)
     return _k32.getenv("HOSTNAME", "")
 
 
@@ -44,6 +51,7 @@ class WLAN:
 
     def config(self, param: str = "", **settings: object) -> bytes | str | None:
         """The "mac" is a locally administered address from machine.unique_id. Most other queries raise ValueError."""
+        _ignore(settings)
         if param == "mac":
             import hashlib
 
@@ -63,9 +71,10 @@ class WLAN:
 
     def ifconfig(self, addresses: tuple = ()) -> tuple[str, str, str, str]:
         """The node's address if the pod has a host port. Otherwise loopback: requests come through its Service."""
+        _ignore(addresses)
         # deploy may enable: if ip := _k32.getenv("KUBE32_NODE_IP"): return ip, "255.255.255.0", ip, ip
         return "127.0.0.1", "255.0.0.0", "127.0.0.1", "127.0.0.1"
 
     def ipconfig(self, param: str = "", **settings: object) -> tuple[str, str] | None:
         """The same for "addr4"."""
-        return self.ifconfig()[:2] if param == "addr4" else self.config(param)
+        return self.ifconfig()[:2] if param == "addr4" else self.config(param, **settings)

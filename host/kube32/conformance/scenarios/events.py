@@ -53,6 +53,9 @@ async def channels(s: Session) -> None:
     await containers.logged(s, "agent", "waits")
     await s.call("POST", topic, b"event", OCTETS)
     s.expect("an event wakes the reader of its channel", (await receiving)[1], (5, [b"event"]))
+    await pod.expect("filling it", *[((_SEND, 1, "x"), 1)] * 16)
+    await s.call("POST", topic, b"event", OCTETS)
+    await containers.event(s, "agent", "EventDropped", "channel is full")
 
 
 @scenario(on_node=True, pods=3)

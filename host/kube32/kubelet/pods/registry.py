@@ -23,6 +23,7 @@ class Registry:
         self._receivers: dict[tuple[str, str], int] = {}
         # Takes what was published on a topic into the node's channel of that name.
         self.feed: Callable[[str, str, bytes], object] = lambda *_: None
+        self.has_channel: Callable[[str, str], bool] = lambda *_: False
         # Passes it to the viewers of the node's event streams.
         self.show: Callable[[str, str, bytes], object] = lambda *_: None
         # Whether the control plane has listed the node's pods, and whether pods were started before that.
@@ -93,7 +94,7 @@ class Registry:
         if pod:
             worker = self.worker(namespace, pod)
             return 0 if worker is None else int(worker.deliver(event, passed_on=True))
-        self.feed(namespace, topic, payload)
+        self._feed_channel(namespace, topic, payload)
         takers = [w for w in self._by_key.values() if w.key[0] == namespace and topic in w.topics]
         return sum([worker.deliver(event) for worker in takers])
 
@@ -104,7 +105,7 @@ class Registry:
 
         Returns their names, also of those that could not take it.
         """
-        self.feed(namespace, topic, payload)
+        self._feed_channel(namespace, topic, payload)
         self.show(namespace, topic, payload)
         names = []
         for (space, name), worker in self._by_key.items():
@@ -117,6 +118,13 @@ class Registry:
                 worker.deliver(HeldEvent(topic, payload))
                 names.append(name)
         return names
+
+    def _feed_channel(self, namespace: str, topic: str, payload: bytes) -> None:
+        """Copies an event to the channel of its topic, and tells the pods that have it open if that fails."""
+        if self.has_channel(namespace, topic) and not self.feed(namespace, topic, payload):
+            for (space, _), worker in self._by_key.items():
+                if space == namespace and worker.has_channel(topic):
+                    worker.report_dropped(topic, text.statuses.event_no_channel())
 
     def report_dropped(self, namespace: str, topic: str, pod: str, cause: str) -> None:
         """The node could not take an event: tells the pods that would have got it."""
