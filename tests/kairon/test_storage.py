@@ -40,13 +40,15 @@ async def on_a_small_disk(kernel, tmp_path_factory):
     """A node's machines, and one of them whose firmware runs."""
     folder = tmp_path_factory.mktemp("s")
     (root := folder / "r").mkdir()
-    if subprocess.run(["mount", "-t", "tmpfs", "-o", "size=8m", "none", root]).returncode:  # noqa: ASYNC221
+    if subprocess.run(["mount", "-t", "tmpfs", "-o", "size=32m", "none", root]).returncode:  # noqa: ASYNC221
         pytest.skip("mounting a small file system requires root")
     try:
         (folder / "os.img").write_bytes(b"\1" * (1 << 20))
         machines = Machines(root, Qemu(Host(images=folder, accelerator="tcg")), Groups(folder))
         await machines.open()
         held, _ = await machines.create(VmRequest(name="m", image="os.img", memory_mib=16))
+        # The copy of the image takes 1 MiB, and is refused on a disk that is this small from the start.
+        subprocess.run(["mount", "-o", "remount,size=9m", root], check=True)  # noqa: ASYNC221
         yield machines, held
         await machines.delete(held.record.id)
         await machines.close()
