@@ -113,6 +113,9 @@ Threat model:
   Mutual TLS between nodes with certificates:
     tests:
       - tests/kairon/test_deaths.py::test_a_guest_is_not_sent_to_a_node_with_a_wrong_certificate
+  One that restricts egress denies the pod's outbound calls:
+    tests:
+      - tests/unit/bridge/test_egress.py::test_egress_rules_close_new_and_running_pods
   The runtime's API needs a token:
     tests:
       - tests/unit/kairon/test_runtime.py::test_a_runtime_without_options_has_a_lasting_token_that_guards_every_route
