@@ -245,6 +245,9 @@ class _Checker:
             replace(test, steps=steps), self._devices, has_code=has_code, has_log=has_log
         ):
             self._findings.report(error)
+        valid = {name: device for name, device in self._devices.items() if name not in self._faulty}
+        for error in step_checks.unknown_values(test, valid, self._plan.descriptions):
+            self._findings.report(error)
         for step in steps:
             if problem := missing_output(getattr(step.action, "device", ""), self._plan.descriptions):
                 self._findings.report(step.error(problem))

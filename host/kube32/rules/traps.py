@@ -44,6 +44,16 @@ def in_rule(rule: Rule, rules: Sequence[Rule], devices: Mapping[str, Known]) -> 
             )
 
 
+def in_interlock(members: Sequence[str], devices: Mapping[str, Known]) -> Iterator[Finding]:
+    """The warning for members that would all turn on when their drivers start."""
+    starting_on = [name for name in members if _is_set(devices[name], "initial")]
+    if len(starting_on) > 1:
+        yield _warning(
+            f"{' and '.join(starting_on)} have 'initial: true', but only the one whose driver starts last "
+            "stays on; keep the setting for one of them"
+        )
+
+
 def _no_fade(device: Known) -> str:
     is_old_light = device.is_built_in and device.takes("set", "brightness_pct")
     advice = device.upgrade_advice if is_old_light else "only the drivers light and strip can"

@@ -1,15 +1,17 @@
 """Finds the steps of a test that cannot apply to its project. It needs no cluster."""
 
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterator, Mapping
+from pathlib import Path
 from urllib.parse import urlsplit
 
 from kube32.console.errors import UserError
+from kube32.contract.hardware import PARTS
 from kube32.formats.spelling import unknown
 from kube32.model.objects import Obj, spec_of
 from kube32.rules.catalog import known
 from kube32.testing.device_steps import Click, Expect, Operate
 from kube32.testing.mock_calls import ExpectedCall
-from kube32.testing.plan import Disruption, Plan, Request, Wait
+from kube32.testing.plan import Disruption, Input, Measure, Plan, Request, Wait
 from kube32.testing.socket_steps import PeerScript, PeerUse, Send
 from kube32.testing.time_steps import Advance
 from kube32.testing.world import Mock
@@ -23,6 +25,25 @@ def _missing_reading(expect: Expect, device: Obj) -> str:
     if readings is None or expect.reading in readings:
         return ""
     return str(unknown("reading", expect.reading, readings, expect.device))
+
+
+def unknown_values(
+    plan: Plan, devices: Mapping[str, Obj], descriptions: Mapping[str, Obj]
+) -> Iterator[UserError]:
+    """For each `set` of a reading that its Device lacks. An input or a part of the same name takes precedence."""
+    steps = (*plan.setup, *plan.steps)
+    inputs = [step.action for step in steps if isinstance(step.action, Input)]
+    part_files = {Path(each.part).stem for each in inputs if each.part not in devices}
+    for step in steps:
+        for target, values in step.action.targets.items() if isinstance(step.action, Measure) else ():
+            if target not in devices or target in ("adc", "uart", "chip", *part_files):
+                continue
+            readings = known(devices[target], descriptions.get(target)).readings
+            parts = (PARTS.get(name, {}) for name in (target, str(spec_of(devices[target]).get("driver"))))
+            of_parts = {"state", *(name for part in parts for name in part.get("values", ()))}
+            for name in values:
+                if readings is not None and name not in readings and name not in of_parts:
+                    yield step.error(str(unknown("reading", name, readings, target)))
 
 
 def problems(

@@ -91,6 +91,34 @@ def test_a_mistake_in_the_rules_is_listed_once_beside_a_layout(tmp_path):
     assert_marked(tmp_path, {"devices.yaml": devices, "rules.yaml": rules})
 
 
+def test_two_members_of_an_interlock_that_start_on_get_a_warning(tmp_path):
+    devices = """
+devices:
+  up: {driver: switch, pins: {pin: 4}, config: {initial: true}}
+  down: {driver: switch, pins: {pin: 5}, config: {initial: true}}
+  fan: {driver: switch, pins: {pin: 6}}
+"""
+    rules = "interlocks:\n- [up, fan]\n- [up, down]  # warning: up and down have 'initial: true'"
+    assert_marked(tmp_path, {"devices.yaml": devices, "rules.yaml": rules})
+
+
+def test_a_step_sets_only_what_its_device_can_read(tmp_path):
+    devices = """
+devices:
+  air: {driver: aht20}
+  door: {driver: button, pins: {pin: 4}, config: {class: door}}
+  soil: {driver: analog, pins: {pin: 5}, calibration: {voltage_v: {name: wet, unit: "%", from: [3, 1], to: [0, 9]}}}
+"""
+    test = """
+setup:
+  - set: {air: {humidty_pct: 30}}  # error: did you mean 'humidity_pct'?
+steps:
+  - set: {air: {temperature_c: 30, state: absent}, soil: {wet: 5}, door: {open: true}, adc: {0: 1}}
+  - set: {door: {opn: true}}  # error: did you mean 'open'?
+"""
+    assert_marked(tmp_path, {"devices.yaml": devices, "test.yaml": test})
+
+
 def test_a_syntax_error_does_not_hide_the_other_files(tmp_path):
     devices = "devices:\n  fan: {driver: switch}\n\tair: {driver: aht20}  # error: found a tab"
     rules = "rules:\n- while: air.temperature_c > 3\n  for: x  # error: not a duration\n  then: fan on"
