@@ -124,7 +124,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     memset(values, 0, sizeof values);
     memset(rules, 0, sizeof rules);
     utc_minute = minute = previous_minute = is_posted = refused_id = file_check_at_ms = pause_ms = 0;
-    clock_offset_ms = is_estimate = 0;
+    clock_offset_ms = is_estimate = has_failed_over = 0;
     unread_levels = settled_levels = foreign_offs = releases_due_at_ms = 0;
     memset(decisions, 0, sizeof decisions);
     mounted = response = whole("");

@@ -1,5 +1,6 @@
 // The pod that runs a rules file. Its program is in an annotation, which is mounted as a file. `kube32-cli
 // rules apply` also posts the new program, so that it runs at once.
+#include "failovers.h"
 #include "loading.h"
 #include "rest.h"
 #include "status.h"
@@ -81,8 +82,10 @@ NOINLINE static void run(void) {
     if (!is_ready() || is_settled)
         return;
     obey_foreign_offs();
-    if (pause_ms > MAX_MIGRATION_MS)
+    if (pause_ms > MAX_MIGRATION_MS || has_failed_over)
         forget_stale_events();
+    if (has_failed_over)
+        complete_failover();
     for (uint32_t i = 0; pause_ms > MAX_SEQUENCE_PAUSE_MS && i < program.header.rules; i++)
         drop_sequence(i);
     pause_ms = is_estimate = 0;
@@ -120,6 +123,8 @@ K32_EXPORT("k32_restored") int32_t k32_restored(void) {
     const int has_clock = clock_offset_ms && k32_unix_time_ms();
     const int64_t step_ms = read_clocks();
     begin_resuming(has_clock ? __builtin_llabs(step_ms) : MAX_SEQUENCE_PAUSE_MS + 1, !has_clock);
+    if (is_restored_from_periodic())
+        begin_failover();
     is_posted = 0, file_check_at_ms = now_ms;
     return 0;
 }

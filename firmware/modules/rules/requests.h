@@ -292,6 +292,14 @@ static void end_timed_command(uint32_t index, uint32_t device) {
     editable[device].timed.rule = 0;
 }
 
+// Leaves a timed command to the driver. A plain "on" below it stays.
+static void forget_timed_command(uint32_t device) {
+    if (requests[device].timed.rule && requests[device].plain_mode != PLAIN)
+        leave_alone(device);
+    editable[device].timed.rule = 0;
+    forget_timer_owner(device);
+}
+
 // Ends what somebody else has set, once a rule with `until` has a say again.
 static void reclaim(uint32_t index, uint32_t device) {
     if (requests[device].plain_mode == LEAVE && !override_left_ms(index, device))

@@ -6,6 +6,7 @@ from typing import Final
 # Any other has the last, which the modules that send no verdicts refuse.
 MAGIC, MAGIC_2, MAGIC_3 = (int.from_bytes(each, "little") for each in (b"K3R1", b"K3RB", b"K3RC"))
 FILE_VARIABLE: Final = "RULES_FILE"
+CHECKPOINT_VARIABLE: Final = "RESTORED_FROM"
 PROGRAM_PATH: Final = "/rules/program"
 MAX_PROGRAM_BYTES: Final = 2048
 MAX_RULES: Final = 48

@@ -19,7 +19,7 @@ from kube32.model.projects import COMPONENT, RULES_COMPONENT
 from kube32.model.rule_sets import LABEL, SUMMARY_KEY
 from kube32.rules import reader
 from kube32.rules.catalog import known
-from kube32.rules.format import FILE_VARIABLE, MAX_DEVICES, PROGRAM_PATH
+from kube32.rules.format import CHECKPOINT_VARIABLE, FILE_VARIABLE, MAX_DEVICES, PROGRAM_PATH
 from kube32.rules.model import RuleSet
 from kube32.rules.program import encode, id_of
 from kube32.rules.project_zone import zone_beside
@@ -207,7 +207,7 @@ def _pod(rule_set: RuleSet, program: bytes, node: str) -> Obj:
     """
     path = PurePosixPath(PROGRAM_PATH)
     wasm, memory = _module_and_memory(rule_set)
-    container = {
+    container: Obj = {
         "name": "rules",
         "image": f"{NAMES.image_inline}rules",
         "env": [
@@ -218,6 +218,9 @@ def _pod(rule_set: RuleSet, program: bytes, node: str) -> Obj:
         "securityContext": {"capabilities": {"add": ["SERVICE_CALL"]}},
         "volumeMounts": [{"name": "rules", "mountPath": str(path.parent)}],
     }
+    if not node:  # it has periodic checkpoints, which the module must tell from the snapshot of a migration
+        source = {"fieldRef": {"fieldPath": f"metadata.annotations['{NAMES.ann_restore_from}']"}}
+        container["env"].append({"name": CHECKPOINT_VARIABLE, "valueFrom": source})
     item = {"path": path.name, "fieldRef": {"fieldPath": f"metadata.annotations['{PROGRAM_ANNOTATION}']"}}
     spec = {
         **({"nodeName": node, "nodeSelector": {"kubernetes.io/hostname": node}} if node else {}),

@@ -308,7 +308,7 @@ def test_a_thermostat_keeps_its_setpoint_and_its_edit_through_a_power_cut_withou
 
 
 @pytest.mark.tier("nightly")
-def test_rules_fail_over_with_a_running_timer(own_cluster, tmp_path):
+def test_a_failover_keeps_a_hold_and_ends_a_sequence(own_cluster, tmp_path):
     cluster, desk, file = own_cluster, Desk(own_cluster), tmp_path / "rules.yaml"
     cluster.long_leases = False
     cluster.control_plane()
@@ -323,7 +323,7 @@ def test_rules_fail_over_with_a_running_timer(own_cluster, tmp_path):
     )
     desk.reads(f"{CORE}/services/chip/proxy/", temperature_c=40)
     file.write_text(
-        "rules:\n- {when: button.pressed, then: [relay toggle, wait 25s, relay toggle]}\n"
+        "rules:\n- {when: button.pressed, then: [relay toggle, wait 1h, relay toggle]}\n"
         "- {while: chip.temperature_c > 30, then: fan on}\n"
     )
     cluster.cli("rules", "apply", str(file))

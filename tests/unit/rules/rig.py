@@ -94,7 +94,7 @@ class Fake:
 class Rig:
     """`changes` lists each change of an output as (seconds, name, is_on)."""
 
-    name = b"rules"
+    name, checkpoint = b"rules", b""
 
     def __init__(self, text, clock="2026-06-01T12:00+02:00", *, tick_ms=1000, start=True, **readings):
         self.now, self.tick_ms, self.has_events = 0, tick_ms, True
@@ -137,7 +137,8 @@ class Rig:
     def snapshot(self):
         return bytes(self.memory[:MEMORY_BYTES]), self.now - self.boot
 
-    def restore(self, snapshot):
+    def restore(self, snapshot, checkpoint=b"rules-drain-x7k2p"):
+        self.checkpoint = checkpoint
         self._instantiate()
         self.memory[:MEMORY_BYTES], self.boot = snapshot[0], self.now - snapshot[1]
         assert self.exports["k32_restored"](self.store) == 0
@@ -264,6 +265,7 @@ class Rig:
 
     def _k32_env_get(self, key, length, pointer, capacity):
         variables = {b"POD_UID": b"uid", b"RULES_FILE": self.name, b"K32_IDLE_TICKS": b"1"}
+        variables[b"RESTORED_FROM"] = self.checkpoint
         value = variables[self._read(key, length)]
         self._write(pointer, capacity, value)
         return len(value)

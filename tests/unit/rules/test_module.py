@@ -449,14 +449,14 @@ def test_a_failover_does_not_repeat_what_fired_after_the_checkpoint():
     rig.set("door", open=True)
     rig.run(8)
     rig.pause(20)
-    rig.restore(checkpoint)
+    rig.restore(checkpoint, b"rules-periodic-x7k2p")
     rig.run(10)
     assert rig.changes == [(0, "relay", True), (0, "lamp", True), (5, "valve", True)]
     assert len(rig.fakes["valve"].received) == 1
 
 
 @pytest.mark.parametrize(("pause_s", "resumes"), [(30, True), (3600, False)])
-def test_a_sequence_resumes_after_a_failover_but_not_after_a_long_stop(pause_s, resumes):
+def test_a_sequence_resumes_after_a_slow_migration_but_not_after_a_long_stop(pause_s, resumes):
     rig = Rig(TIMERS)
     rig.click()
     snapshot = rig.snapshot()
