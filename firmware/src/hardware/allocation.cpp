@@ -121,15 +121,13 @@ void Allocator::take(uint32_t pin, bool is_allowed) {
 
 Bits Allocator::choose(uint32_t count, const char *noun, Bits among, Bits preferred) {
     Bits free = among & pins_in(offer["pins"]) & ~pins_in(offer["byName"]) & ~made.pins;
+    free &= ~bit(boot_driven_pin) | preferred; // it would close a relay at every boot
     for (const Allocation *other : held) {
         free &= ~other->pins;
     }
     Bits chosen = 0;
     for (; count != 0 && free != 0; count--) {
-        Bits from = free & preferred;
-        if (from == 0) {
-            from = free == bit(boot_driven_pin) ? free : free & ~bit(boot_driven_pin);
-        }
+        const Bits from = (free & preferred) != 0 ? free & preferred : free;
         chosen |= from & (0 - from); // the lowest
         free &= ~chosen;
     }
@@ -297,7 +295,7 @@ Error allocate(std::string_view offer, std::span<const Allocation *const> held, 
         return malformed;
     }
     Allocator allocator{json.root(), {}, request, into, request.error};
-    allocator.run(0);
+    allocator.run(preferred);
     if (!allocator.reason.empty()) {
         return Error(ErrorKind::refused, allocator.reason);
     }

@@ -207,16 +207,3 @@ def test_the_rules_of_another_tool_are_refused(house, tmp_path):
     new_project(folder := tmp_path / "counter", "c")
     deploy(house, write(folder, {"rules.yaml": "flags: [away]"}))
     assert "rules.yaml:1: " in house.refusal("deploy", write(folder, alerts), "--prune")
-
-
-def test_a_request_for_all_pins_gets_gpio_43_with_a_warning(own_cluster):
-    own_cluster.control_plane("card", "--hardware", "xiao-s3")
-    house = House(own_cluster)
-    house.cluster.cli("push", "examples/counter/counter.wasm")
-    container = {"name": "a", "image": "wasm://counter", "resources": {"limits": {"esp32.io/gpio": "10"}}}
-    metadata = {"name": "relays"}
-    house.send("POST", f"{CORE}/pods", {"metadata": metadata, "spec": {"containers": [container]}})
-    house.wait(
-        f"{CORE}/events", lambda events: "PinDrivenAtBoot" in [each["reason"] for each in events["items"]]
-    )
-    assert any(pin["pin"] == 43 and pin["owners"] for pin in house.send("GET", HARDWARE)[1]["pins"])

@@ -1,6 +1,6 @@
 """What a node reports besides a pod's status: its Events, its notes in a pod's log, and its own description."""
 
-from kube32.conformance import agent, containers, pods
+from kube32.conformance import agent, containers
 from kube32.conformance._conditions import Needs
 from kube32.conformance.normalize import without
 from kube32.conformance.scenario import scenario
@@ -43,16 +43,17 @@ async def oversized_message(s: Session) -> None:
 
 @scenario(disruptive=True)
 async def board_and_its_last_pin(s: Session) -> None:
-    """The pin that the chip drives at boot is assigned last, with a warning."""
+    """The pin that the chip drives at boot is assigned only by its number."""
     b = await _temporary_board(s, "xiao-s3")
     node = await s.get("Node", b.node)
     s.observe("labels", without(node["metadata"]["labels"], "kubernetes.io/os", "kubernetes.io/arch"))
     # Every simulated node offers a card, whatever its board.
     s.observe("resources", sorted(node["status"]["allocatable"].keys() - {NAMES.resource_sd}))
     await b.start("most", " ".join(f"esp32.io/gpio-{pin}" for pin in b.layout.free if pin < BOOT_DRIVEN_PIN))
-    for name, pin in (("next", BOOT_DRIVEN_PIN + 1), ("last", BOOT_DRIVEN_PIN)):
-        await b.start(name, "esp32.io/gpio")
-        await b.expect_pin(pin, owners=[f"{s.namespace}/{name}"])
-    await pods.observe_event(s, "last", "PinDrivenAtBoot")
+    await b.start("next", "esp32.io/gpio")
+    await b.expect_pin(BOOT_DRIVEN_PIN + 1, owners=[f"{s.namespace}/next"])
+    await b.expect_unschedulable("not enough free GPIO", "esp32.io/gpio")
+    await b.start("last", f"esp32.io/gpio-{BOOT_DRIVEN_PIN}")
+    await b.expect_pin(BOOT_DRIVEN_PIN, owners=[f"{s.namespace}/last"])
     await b.expect_unschedulable("not enough free ADC", "esp32.io/adc")
     await b.expect_unschedulable(NAMES.ann_rmt_tx, "esp32.io/rmt-tx")

@@ -111,9 +111,9 @@ def offer_of(node: Obj) -> Offer | None:
 def allocate(
     offer: Offer, held: Sequence[Allocation], request: Request, preferred: Collection[int] = ()
 ) -> Allocation:
-    """Counted pins are the `preferred` ones, then the lowest free ones, and last GPIO 43. Raises Refused."""
+    """Counted pins are the `preferred` ones, then the lowest free ones except GPIO 43. Raises Refused."""
     try:
-        _Allocator(offer, (), request).run(())
+        _Allocator(offer, (), request).run(preferred)
     except Refused as refused:
         refused.permanent = True
         raise
@@ -212,11 +212,12 @@ class _Allocator:
 
     def _choose(self, resource: str, noun: str, among: range, preferred: Collection[int]) -> set[int]:
         taken = self._made.pins.union(self._offer.by_name, *(other.pins for other in self._held))
+        if HARDWARE_LIMITS.boot_driven_pin not in preferred:  # it would close a relay at every boot
+            taken.add(HARDWARE_LIMITS.boot_driven_pin)
         free = [pin for pin in among if pin in self._offer.pins and pin not in taken]
         count = self._request.counted[resource]
         if count > len(free):
             raise Refused(text.hardware.too_few(kind=noun))
-        free.sort(key=lambda pin: pin == HARDWARE_LIMITS.boot_driven_pin)
         chosen = set(sorted(free, key=lambda pin: pin not in preferred)[:count])
         self._made.pins |= chosen
         self._made.counted |= chosen
