@@ -7,7 +7,7 @@ from pathlib import Path
 from kube32.console.findings import Finding, Findings, Place
 from kube32.deploy.change import Change
 from kube32.deploy.inventory import Inventory
-from kube32.model.devices import home_of
+from kube32.model.devices import home_of, i2c_of
 from kube32.model.objects import Obj, annotation, is_deleting, is_finished, name_of, spec_of
 from kube32.project.page.content import Page
 from kube32.project.page.layout import Layout
@@ -71,6 +71,14 @@ class Step:
     def moves(self) -> bool:
         """Whether it leaves its node."""
         return home_of(self.before) not in ("", self.node)
+
+    @property
+    def changes_bus(self) -> bool:
+        """Whether a user's driver gets other settings of its bus. Its outputs are then turned off first."""
+        before, after = (
+            (i2c_of(device), spec_of(device).get("uart")) for device in (self.before, self.after)
+        )
+        return bool(spec_of(self.before).get("image")) and before != after
 
     @property
     def outcome(self) -> str:

@@ -132,7 +132,7 @@ def _effect_on(output: Output, step: Step) -> str:
     )
     if all(_is_set(settings, "restore") for settings in (before, after)):
         is_limited = "off_at" in report or model_outputs.LIMIT in after
-        starts_on = output.is_on and not is_limited
+        starts_on = output.is_on and not (is_limited or step.changes_bus)
     else:
         starts_on = _is_set(after, "initial")
     if not output.is_on:

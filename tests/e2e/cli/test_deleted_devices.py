@@ -69,6 +69,17 @@ def test_a_move_and_a_removal_close_a_valve_or_warn(own_cluster, tmp_path):
     assert not house.items(f"{CORE}/pods")
 
 
+def test_another_address_closes_the_valve_at_the_old_one(own_cluster, tmp_path):
+    house, cli = House(own_cluster), own_cluster.cli
+    own_cluster.control_plane("control", *BOARD)
+    devices = PROJECT["devices.yaml"].replace("max-on-s: 600", "restore: true")
+    cli("deploy", write(tmp_path / "garden", PROJECT | {"devices.yaml": devices}))
+    open_valve(house, "control")
+    edited = write(tmp_path / "garden", PROJECT | {"devices.yaml": devices.replace("0x26", "0x27")})
+    assert "which turns valve off" in cli("deploy", edited, code=None)
+    assert not is_open(house, "control")
+
+
 @pytest.mark.tier("nightly")
 def test_a_node_that_is_away_holds_nothing_up_and_gets_the_off_when_it_returns(own_cluster, tmp_path):
     own_cluster.long_leases = False

@@ -81,6 +81,18 @@ class DeviceController final : public Controller {
                (is_leaving || !controller_of(pod).is("uid", uid_of(owner)));
     }
 
+    // A driver on another node, or with other settings of its bus, cannot turn the present part off.
+    static bool leaves_its_part(const Value &pod, const Value &wanted) {
+        static constexpr std::string_view bus_keys[] = {names::ann_i2c_device, "kube32.io/uart-1",
+                                                        "kube32.io/uart-2"};
+        for (const std::string_view key : bus_keys) {
+            if (pod.at("metadata.annotations")[key] != wanted.at("metadata.annotations")[key]) {
+                return true;
+            }
+        }
+        return wanted.at("spec.nodeSelector")["kubernetes.io/hostname"] != node_of(pod);
+    }
+
     // Says so if an object has the name of one of the Device's, but another owner.
     static std::string conflict(const Value &owner, const Value &found) {
         return !found || controller_of(found).is("uid", uid_of(owner))
@@ -103,8 +115,7 @@ class DeviceController final : public Controller {
         }
         if (const Value &labels = labels_of(wanted); !is_deleting(pod)) {
             const bool is_edited = labels_of(pod)[device_generation_label] != labels[device_generation_label];
-            if (is_edited && devices::is_own_driver(pod) &&
-                wanted.at("spec.nodeSelector")["kubernetes.io/hostname"] != node_of(pod)) {
+            if (is_edited && devices::is_own_driver(pod) && leaves_its_part(pod, wanted)) {
                 removals_.start(key, pod);
                 return report(owner, pod, "Pending", text::devices::replacing.text);
             }

@@ -141,7 +141,7 @@ class DeviceController:
         stays = spec_of(wanted)["nodeSelector"].get("kubernetes.io/hostname") == node_of(pod)
         if is_deleting(pod):
             await self._report(device, pod, *state_of(pod))
-        elif is_edited and is_own_driver(pod) and not stays:
+        elif is_edited and is_own_driver(pod) and not (stays and _bus_of(pod) == _bus_of(wanted)):
             self._removals.start(key_of(device), pod)
             await self._report(device, pod, "Pending", text.devices.replacing())
         elif is_edited or self._is_retry_due(key_of(device), pod):
@@ -270,6 +270,12 @@ def _connect_to_named_devices(device: Obj, pod: Obj) -> None:
         pod["metadata"]["annotations"][NAMES.ann_topics] = ",".join(topics)
     if "topics" in driver_of(device):
         spec_of(pod)["containers"][0]["securityContext"] = {"capabilities": {"add": ["SERVICE_CALL"]}}
+
+
+def _bus_of(pod: Obj) -> list[str | None]:
+    """Where a driver reaches its part. A driver with other settings cannot turn that part off."""
+    keys = (NAMES.ann_i2c_device, "kube32.io/uart-1", "kube32.io/uart-2")
+    return [annotation(pod, key) for key in keys]
 
 
 def _conflict(device: Obj, kind: str, found: Obj | None) -> str:
