@@ -11,7 +11,7 @@ static uint8_t has_failed_over;
 // The control plane names such a Checkpoint POD-periodic-SUFFIX.
 static int is_restored_from_periodic(void) {
     Text rest = {inbox, variable(FLASH(CHECKPOINT_VARIABLE), inbox, MAX_PROGRAM_BYTES)};
-    Text word = {0};
+    Text word = {inbox, 0};
     for (Text next = cut(&rest, '-'); rest.length; next = cut(&rest, '-'))
         word = next;
     return text_is(word, FLASH("periodic"));
