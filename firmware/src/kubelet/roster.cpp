@@ -1,6 +1,7 @@
 // Which pods start, stay and go.
 #include "roster.hpp"
 
+#include "saving_space.hpp"
 #include "words.hpp"
 
 #include "kube32/async/wait_for.hpp"
@@ -111,7 +112,7 @@ async::Task<std::string> Roster::keep() {
         pod->silence();
     }
     std::string lost;
-    for (const PodPtr &pod : registry_.all()) {
+    for (const PodPtr &pod : in_saving_order(registry_)) {
         if (!pod->is_stopping()) {
             const std::string lines = co_await pod->keep();
             lost += lines;

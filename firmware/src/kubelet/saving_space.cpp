@@ -21,10 +21,10 @@ std::string qualified_name(const PodWorker &pod) {
     return pod.space() + "/" + pod.name();
 }
 
-// In the order in which Roster::keep writes them, and by the rules of Container::save.
+// In the order in which they are written, and by the rules of Container::save.
 std::vector<SavedFile> files_to_save(const Registry &registry, std::string_view skipped) {
     std::vector<SavedFile> files;
-    for (const PodPtr &pod : registry.all()) {
+    for (const PodPtr &pod : in_saving_order(registry)) {
         if (pod->claim() != nullptr || pod->is_stopping() || is_listed(*pod, skipped)) {
             continue;
         }
@@ -57,6 +57,18 @@ bool fit_in_gaps(const std::vector<SavedFile> &files, std::vector<uint64_t> gaps
 }
 
 } // namespace
+
+std::vector<PodPtr> in_saving_order(const Registry &registry) {
+    std::vector<PodPtr> order;
+    for (const bool drivers : {false, true}) {
+        for (const PodPtr &pod : registry.all()) {
+            if (pod->is_driver() == drivers) {
+                order.push_back(pod);
+            }
+        }
+    }
+    return order;
+}
 
 bool is_listed(const PodWorker &pod, std::string_view list) {
     return contains("," + std::string(list) + ",", "," + qualified_name(pod) + ",");

@@ -20,6 +20,10 @@ struct SavingSpace {
 // is too full, modules that no pod uses are deleted first.
 SavingSpace check_saving_space(const Registry &registry, Modules &modules, std::string_view skipped);
 
+// The order in which a node that stops saves its pods. Drivers come last, because a pod's running call would
+// wait for a frozen Device, and fail or miss its own freeze.
+std::vector<PodPtr> in_saving_order(const Registry &registry);
+
 // Whether such a list has the pod.
 bool is_listed(const PodWorker &pod, std::string_view list);
 

@@ -10,6 +10,7 @@ from kube32.client.api import ApiError
 from kube32.console.messages import SIM
 from kube32.contract import Limits, resource_of
 from kube32.kubelet.node.departure import Departure
+from kube32.kubelet.node.keeper import freeze_together
 from kube32.model.checkpoints import phase_of
 from kube32.model.objects import status_of
 from kube32.sim.node import SimNode
@@ -79,7 +80,9 @@ def _say(words: str) -> None:
 
 async def hand_in(nodes: Sequence[SimNode]) -> None:
     """Has the control plane save the pods that stay and go on elsewhere later. It may be away."""
-    await asyncio.gather(*(node.keeper.hand_in() for node in nodes if node.is_connected))
+    keepers = [node.keeper for node in nodes if node.is_connected]
+    await freeze_together([keeper for keeper in keepers if not keeper.is_saving])
+    await asyncio.gather(*(keeper.hand_in() for keeper in keepers))
 
 
 class _Room:
@@ -112,7 +115,7 @@ async def saving_pods(nodes: Sequence[SimNode], *, ephemeral: bool) -> AsyncIter
 
 async def _save_pods(nodes: Sequence[SimNode]) -> None:
     """Saves the state of all pods of the nodes, and says what could not be saved and why."""
-    await asyncio.gather(*(node.keeper.freeze() for node in nodes))
+    await freeze_together([node.keeper for node in nodes])
     results = await asyncio.gather(*(node.keeper.save(_Room()) for node in nodes))
     for line in [line for _, lost in results for line in lost]:
         SIM.say(line)

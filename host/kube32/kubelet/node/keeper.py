@@ -6,7 +6,7 @@ last state as well, while it is there.
 
 import asyncio
 import logging
-from collections.abc import AsyncIterator, Awaitable, Callable
+from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
 from contextlib import asynccontextmanager, suppress
 
 from kube32.contract import Limits, text
@@ -55,11 +55,14 @@ class Keeper:
 
     async def freeze(self) -> None:
         """Freezes the pods and waits until what they published has arrived."""
+        await freeze_together([self])
 
+    async def freeze_part(self, *, drivers: bool) -> None:
+        """Does so only for the Devices' drivers, or only for the other pods."""
         self.is_saving = True
 
         async def hold(worker: PodWorker, container: Container) -> None:
-            if worker.hold is not None:
+            if worker.hold is not None or _is_driver(worker) != drivers:
                 return
             await self._restored(container)
             if container.restoring:
@@ -206,6 +209,19 @@ class Keeper:
             yield state
         finally:
             state.release()
+
+
+async def freeze_together(keepers: Sequence[Keeper]) -> None:
+    """Freezes the pods of nodes that stop together.
+
+    Drivers come last, because a pod's running call would wait for a frozen Device, and fail or miss its own freeze.
+    """
+    for drivers in (False, True):
+        await asyncio.gather(*(keeper.freeze_part(drivers=drivers) for keeper in keepers))
+
+
+def _is_driver(worker: PodWorker) -> bool:
+    return (controller_of(worker.pod) or {}).get("kind") == "Device"
 
 
 def _goes_on_elsewhere(worker: PodWorker) -> bool:
