@@ -124,3 +124,22 @@ async def api_server_service(s: Session) -> None:
     after = await s.until("the Service", lambda: s.send("GET", path), lambda got: got.code == 200)
     s.expect("it is a new object", after.body["metadata"]["uid"] != before["metadata"]["uid"])
     s.expect("its spec", after.body["spec"], before["spec"])
+
+
+@scenario()
+async def namespace_deletion_without_failures(s: Session) -> None:
+    """While its objects are deleted one by one, no condition reports a failure."""
+    other = Session(s.side, s.settings, f"{s.namespace}-other")
+    await s.create("Namespace", other.namespace)
+    for name in "abc":
+        await other.create("ConfigMap", name)
+    failures = []
+    async with s.watch(
+        f"{s.path('Namespace')}?watch=1&fieldSelector=metadata.name={other.namespace}"
+    ) as events:
+        await anext(events)
+        await s.call("DELETE", s.path("Namespace", other.namespace))
+        while (event := await anext(events))["type"] != "DELETED":
+            rows = event["object"]["status"].get("conditions", ())
+            failures += [row for row in rows if row["type"].endswith("Failure") and row["status"] == "True"]
+    s.expect("conditions that report a failure", failures, [])

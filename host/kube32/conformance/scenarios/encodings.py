@@ -178,6 +178,12 @@ async def carried_modules(s: Session) -> None:
     for step, value in (("data after the padding", f"QQ=={inline}"), ("padding in a group", f"Q=QQ{inline}")):
         body = orjson.dumps(carrying(NAMES.ann_wasm_base64, value, f"{NAMES.image_inline}a"))
         await s.compare(step, 422, "POST", f"{s.path('Pod')}?dryRun=All", body, ignore=("message",))
+    # The two parts are a valid module together, and the spaces put them into different reads of the body.
+    parts = [base64.b64encode(part).decode() for part in (b"\0", pods.module_bytes("job")[1:])]
+    split = carrying(NAMES.ann_wasm_base64, (" " * 8192).join(parts), f"{NAMES.image_inline}a")
+    await s.compare(
+        "data long after the padding", 422, "POST", f"{s.path('Pod')}?dryRun=All", split, ignore=("message",)
+    )
     job, other = (base64.b64encode(pods.module_bytes(one)).decode() for one in ("job", "failing"))
     first = carrying(NAMES.ann_wasm_base64, job, f"{NAMES.image_inline}a")
     await s.call("POST", s.path("Pod"), {**first, "metadata": {**first["metadata"], "name": "inline"}})

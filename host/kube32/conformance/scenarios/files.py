@@ -16,6 +16,7 @@ from kube32.model.objects import Obj, annotation
 
 _READ, _WRITE, _BOTH, _CREATE, _EXCLUSIVE, _TRUNCATE, _APPEND = 0, 1, 2, 0x40, 0x80, 0x200, 0x400
 _OPEN, _CLOSE, _LIST, _REMOVE = "k32_fs_open", "k32_fs_close", "k32_fs_list", "k32_fs_remove"
+_LAST_OFFSET = 0x7FFFFFFF
 _FEW_FILES = Needs(
     "a node with a board's limit for an emptyDir",
     lambda side: side.schedulable[0].limits.pod_empty_dir_files <= 64,
@@ -42,6 +43,8 @@ def _file_rows(at: str) -> list[Row]:
         (("k32_fs_write", 0, "s"), 1),
         (("k32_fs_write", 0, MEMORY - 1, 2), Errors.FAULT),
         (("k32_fs_read", 0, MEMORY - 1, 2), Errors.FAULT),
+        (("k32_fs_seek", 0, _LAST_OFFSET, 0), _LAST_OFFSET),
+        (("k32_fs_write", 0, "x"), Errors.NOSPC),
         (("k32_fs_size", 0), 19),
         ((_OPEN, "/data/notes", _WRITE | _APPEND), 1),
         (("k32_fs_write", 1, "!"), 1),

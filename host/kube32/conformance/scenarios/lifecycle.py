@@ -306,6 +306,10 @@ async def status_repair(s: Session) -> None:
             lambda pod: _lasting_part(pod["status"]) == _lasting_part(right),
         )
     s.expect("starts", (await pods.probe(s, "probe")).inits, 1)
+    await s.call(
+        "PATCH", s.path("Pod", "probe", "status"), {"status": {"conditions": unready, "reason": "Own"}}
+    )
+    s.expect("a reason that it has not set", (await pods.ready(s, "probe"))["status"].get("reason"), "Own")
 
 
 @scenario(on_node=True, pods=2)

@@ -1,7 +1,9 @@
 """Checkpoint data: the K32S format, uploads and downloads, restores, and the snapshot pool."""
 
+import asyncio
 import hashlib
 import struct
+from contextlib import suppress
 from dataclasses import replace
 from typing import Any
 
@@ -69,6 +71,12 @@ async def damaged(s: Session) -> None:
         "HTTP status of an upload without Content-Length",
         await raw_status(s, f"PUT {path} HTTP/1.1", chunked),
         411,
+    )
+    whole = f"Content-Type: {K32S.content_type}\r\nContent-Length: {len(data)}\r\n"
+    with suppress(TimeoutError):  # the client gives up in the middle of its upload
+        await asyncio.wait_for(raw_status(s, f"PUT {path} HTTP/1.1", whole, data[:2000]), 0.5)
+    await s.until(
+        "an upload after a broken one", lambda: s.send("PUT", path, data, OCTETS), lambda got: got.code == 200
     )
     await s.compare("unknown Checkpoint", 404, "PUT", s.path("Checkpoint", "absent", "data"), data, OCTETS)
     s.expect("the stored snapshot is unchanged by refused uploads", (await s.send("GET", path)).data == data)
