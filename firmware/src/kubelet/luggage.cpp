@@ -211,7 +211,7 @@ void unpack_log(Entries entries, Unpacked &into) {
     }
 }
 
-Error unpack_state(Entries &entries, Unpacked &into) {
+Error unpack_state(Entries &entries, size_t section_bytes, Unpacked &into) {
     while (entries.more()) {
         const uint64_t kind = entries.number(1);
         const auto generation = uint32_t(entries.number(4));
@@ -222,7 +222,7 @@ Error unpack_state(Entries &entries, Unpacked &into) {
                              "bytes", abi::state_bytes);
         }
         if (kind != names::k32s_state_value || !entries.is_whole()) {
-            return Error(ErrorKind::refused, "the snapshot's STATE section is damaged");
+            return Error::of(ErrorKind::refused, text::refusals::section_length, "STATE", section_bytes);
         }
         into.state = CarriedState{generation, std::string(node), std::string(value)};
     }
@@ -335,7 +335,7 @@ Error unpack(const wasm::Carried &from, Unpacked &into) {
         } else if (type == k32s::Own::LOG) {
             unpack_log(entries, into);
         } else if (type == k32s::Own::STATE) {
-            error = unpack_state(entries, into);
+            error = unpack_state(entries, from.section(place).size(), into);
         }
         if (error) {
             return error;

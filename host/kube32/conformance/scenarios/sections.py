@@ -79,6 +79,7 @@ async def forged(s: Session) -> None:
         ("truncated", "FILES", file[:-1]),
         ("config", "CONFIG", _entry(_CONFIG_FILE, "v/../a")),
         ("state", "STATE", struct.pack("<BIHI", 1, 1, 0, 1025) + bytes(1025)),
+        ("cut-state", "STATE", struct.pack("<BIHI", 1, 1, 0, 2) + b"x"),
     ):
         data = k32s.encode(replace(snapshot, own={**snapshot.own, section: content}))
         upload = await s.send("PUT", await pods.import_snapshot(s, name), data, OCTETS)
