@@ -173,9 +173,7 @@ def flash(
     if warning := firmware.check_for(board, found, known):
         screen.say(warning)
     if not (force or erase):
-        port = identity.without_pods(
-            port, "kube32-build update {node} keeps it. To flash anyway, add --force"
-        )
+        identity.check_no_pods(port, "kube32-build update {node} keeps it. To flash anyway, add --force")
     result = flashing.flash(board, found, port, wishes, screen, known)
     if as_json:
         print(json.dumps(asdict(result)))
@@ -437,7 +435,7 @@ def pull(file: Path, force: bool, port: Any) -> None:
     if file.exists():
         raise UserError(f"{file} already exists; choose another file")
     if not force:
-        port = identity.without_pods(
+        identity.check_no_pods(
             port, "kube32-cli backup create needs no reset. To reset it anyway, add --force"
         )
     screen = Terminal()
@@ -470,7 +468,7 @@ def push(file: Path, force: bool, port: Any) -> None:
     except OSError as error:
         raise UserError(f"{file}: cannot be read: {error.strerror}") from None
     if not force:
-        port = identity.without_pods(port, "To replace its journal anyway, add --force")
+        identity.check_no_pods(port, "To replace its journal anyway, add --force")
     screen = Terminal()
     with connected(port) as loader:
         try:

@@ -125,6 +125,8 @@ class Connection(Console):
             )
         shared = None if self._is_direct else control.console(found)
         device = shared or open_port(found)
+        if shared is not None:  # a link follows its board, so a response does not show who is at this path
+            found = replace(found, appearance=self.port.appearance)
         self.port, self.is_shared, self._is_lost = found, shared is not None, False
         self._is_checked = found.mac in ("", port_names.usb_mac(found))
         return device
@@ -205,16 +207,15 @@ def has_pods(status: dict[str, str]) -> bool:
     return has_joined(status) and status.get("pods", "0") != "0"
 
 
-def without_pods(port: Port, remedy: str) -> Port:
-    """The port of a board that a reset does not harm. Raises UserError with `remedy`, which may name {node}."""
-    port, status = inspect(port, SILENCE_S)
+def check_no_pods(port: Port, remedy: str) -> None:
+    """Raises UserError with `remedy`, which may name {node}, if a reset would end pods."""
+    _, status = inspect(port, SILENCE_S)
     if has_pods(status):
         node, count = status["node"], status["pods"]
         pods = "a pod" if count == "1" else f"{count} pods"
         raise UserError(
             f"{node} runs {pods}, whose memory a reset would discard. {remedy.format(node=node)}", Exit.BOARD
         )
-    return port
 
 
 def check_before_reset(meant: Port, found: Port, timeout_s: float) -> None:

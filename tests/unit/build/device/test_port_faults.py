@@ -15,7 +15,7 @@ from tests.support.ports.bus import CH340, CH343, CH343_ON_MACOS, CP2102, OWN_US
 from tests.support.ports.desk import desk_in
 from tests.support.ports.devices import OtherFirmware, Printer
 
-FOUND_DEFECTS = (8, 79, 90, 129, 170, 219, 237, 258, 266, 346, 363, 385, 392, 891)
+FOUND_DEFECTS = (8, 79, 90, 129, 170, 219, 237, 243, 258, 266, 346, 363, 385, 392, 891)
 RANGE = os.environ.get("KUBE32_PORT_SEEDS")
 SEEDS = range(*map(int, RANGE.split(":"))) if RANGE else (*range(8), *FOUND_DEFECTS)
 ADAPTERS = (OWN_USB, OWN_USB, CH340, CH340, CP2102, CH343, CH343_ON_MACOS)

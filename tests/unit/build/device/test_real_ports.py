@@ -14,7 +14,7 @@ from tests.support.ports.bus import CH340, CH343, CH343_ON_MACOS, CP2102, OWN_US
 from tests.support.ports.desk import desk_in
 from tests.support.ports.devices import OtherFirmware, Printer
 from tests.unit.build.device import images
-from tests.unit.build.device.test_journal import NEW
+from tests.unit.build.device.journal_images import journal
 
 from kube32.console.errors import UserError
 from kube32.formats.link_frames import LINK_LIMITS, TYPE, Decoder, Frame
@@ -163,7 +163,7 @@ def test_a_board_that_runs_pods_is_reset_only_with_force(desk, tmp_path, command
     board = ready(desk, "tiny", OWN_USB, PLANE, pods=2)
     file = tmp_path / "journal.img"
     if command == "journal push":
-        file.write_bytes(NEW)
+        file.write_bytes(journal(3))
     words = [*command.split(), *(["devkit", "--from", desk.image] if "flash" in command else [file])]
     ended = desk.types(*words)
     assert (ended.code, board.downloads) == (4, 0)
