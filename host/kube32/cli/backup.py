@@ -172,7 +172,8 @@ def restore(
 def restore_state(context: click.Context, file: str, old: str, node: str) -> None:
     """Give a lost node's saved state to its replacement.
 
-    OLD is the node's name in the backup. Run it before you move the workloads there with kube32-cli deploy --node NEW --force.
+    OLD is the node's name in the backup. Run it before you move the workloads there with
+    kube32-cli deploy --node NEW --force.
     """
     from kube32.backup import archive
     from kube32.operations import backups
