@@ -18,6 +18,7 @@ from kube32.conformance.runner import Result
 from kube32.conformance.scenario import Scenario
 from kube32.conformance.simulator import NodeProcess
 from kube32.conformance.suite import Cluster
+from kube32.console.errors import UserError
 from measure.forks import forking
 
 JOBS = 3
@@ -109,6 +110,9 @@ def compare(clusters: Sequence[FirmwareCluster], arguments: Sequence[str]) -> in
     except click.ClickException as error:
         error.show()
         code = error.exit_code
+    except UserError as error:
+        print(error, file=sys.stderr)
+        code = error.code
     except click.exceptions.Exit as end:
         code = end.exit_code
     except SystemExit as end:
