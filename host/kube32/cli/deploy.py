@@ -50,7 +50,7 @@ _PROJECT_OPTIONS = {
 @click.option(
     "--force",
     is_flag=True,
-    help="Also change or delete what another project owns or uses, or move without saved values or files.",
+    help="Also change or delete what another project owns or uses, or go on without saved values or files.",
 )
 @click.option(
     "--strict",

@@ -116,6 +116,8 @@ async def _transfers(cluster: Cluster, plan: Plan, actions: Actions) -> dict[str
     """Records each value that would be lost, and names each whose transfer an interruption would prevent."""
     found = {}
     for step in plan.steps:
+        if not plan.force:
+            await values.check_unit(cluster, plan.inventory, step)
         if (transfer := await values.transfer_for(cluster, plan.inventory, step)) is None:
             continue
         found[step.name] = transfer

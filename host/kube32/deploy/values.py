@@ -10,6 +10,7 @@ from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
 from kube32.client.devices import RemoteDevice
 from kube32.console.errors import UserError
+from kube32.contract.devices import DESCRIPTIONS
 from kube32.deploy import inventory, saved_state
 from kube32.deploy.inventory import Inventory
 from kube32.deploy.plan import Step
@@ -24,6 +25,8 @@ _SETTERS = {
     "pulse-meter": ("reset", "total"),
     "hx711": ("preset", "tare_raw"),
 }
+_METER_SETTINGS = DESCRIPTIONS["pulse-meter"]["config"]
+_METER_DEFAULTS = {"unit": _METER_SETTINGS["unit"]["of"][0], "initial": _METER_SETTINGS["initial"]["default"]}
 
 
 @dataclass(frozen=True, slots=True)
@@ -67,6 +70,23 @@ async def value_of(cluster: Cluster, found: Inventory, device: Obj) -> Value | N
             readings = readings_of(await RemoteDevice(cluster.client, device).report())
     # A meter reports its rate, and then its total.
     return Value(device, VALUE_DRIVERS[spec["driver"]], next(reversed(readings.values()), None))
+
+
+async def check_unit(cluster: Cluster, found: Inventory, step: Step) -> None:
+    """Raises UserError if another unit would discard a meter's total, and no new `initial` replaces it."""
+    specs = spec_of(step.before), spec_of(step.after)
+    if any(spec.get("image") or spec.get("driver") != "pulse-meter" for spec in specs):
+        return
+    before, after = (_METER_DEFAULTS | (spec.get("config") or {}) for spec in specs)
+    if before["unit"] == after["unit"] or float(before["initial"]) != float(after["initial"]):
+        return
+    total = await value_of(cluster, found, step.before)
+    if total and total.reading != float(before["initial"]):
+        raise UserError(
+            f"device/{step.name} would lose {total}, because its unit changes from {before['unit']} to "
+            f"{after['unit']}; set initial to the total in the new unit, or add --force",
+            1,
+        )
 
 
 async def transfer_for(cluster: Cluster, found: Inventory, step: Step) -> Transfer | None:

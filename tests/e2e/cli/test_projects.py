@@ -175,6 +175,28 @@ def test_a_project_moves_with_its_values(house):
         house.act("setpoint", action="set", value=29)
 
 
+def test_another_unit_discards_a_meters_total_only_on_request(house):
+    def with_config(**config):
+        return house.write("water", {"meter": METER | {"config": config}})
+
+    def total_becomes(name, value):
+        house.cluster.until(f"{name} is {value}", lambda: house.readings("meter").get(name) == value)
+
+    cli = house.cluster.cli
+    cli("deploy", with_config(unit="count"), "--node", "card")
+    cli("deploy", with_config(unit="L"))
+    house.act("meter", action="reset", total=12000)
+    assert "device/meter would lose its total 12000" in house.refusal("deploy", with_config(unit="m3"))
+    assert house.readings("meter")["volume_l"] == 12000
+
+    cli("deploy", with_config(unit="m3", initial=12))
+    total_becomes("volume_m3", 12)
+    house.act("meter", action="reset", total=13)
+    assert "unit changes from m3 to kWh" in house.refusal("deploy", with_config(initial=12))
+    cli("deploy", with_config(initial=12), "--force")
+    total_becomes("energy_kwh", 12)
+
+
 def test_values_are_set_after_a_move_without_access_to_the_nodes(house, monkeypatch):
     async def forbidden(client, node):
         raise ApiError(403, "Forbidden", "nodes/proxy is forbidden")
