@@ -102,10 +102,12 @@ def test_the_scheduler_fills_the_budget_with_small_or_large_pods(world, node, co
 
 
 @pytest.mark.parametrize("node", NODES)
-def test_a_pod_that_names_its_node_bypasses_the_checks_of_the_scheduler(world, node):
+def test_a_pod_that_names_its_node_is_checked_only_for_its_selector(world, node):
     """As the Kubernetes compatibility page says."""
     create(world, "a", node, {"cpu": "4", "memory": "16Ki"})
-    create(world, "b", node, {"memory": "16Ki"}, nodeSelector={"zone": "nowhere"})
+    with pytest.raises(AssertionError, match="does not match its nodeSelector"):
+        create(world, "b", node, {"memory": "16Ki"}, nodeSelector={"zone": "nowhere"})
+    create(world, "b", node, {"memory": "16Ki"}, nodeSelector={"kubernetes.io/hostname": node})
     create(world, "c", node, {"hardware.kube32.io/keyboard": "1", "memory": "16Ki"})
     create(world, "d", node, {"memory": "16Ki"})
     for name in "abcd":
