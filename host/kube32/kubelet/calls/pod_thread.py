@@ -313,15 +313,30 @@ class PodThread:
         """Whether `holder` froze the container, or waits for it to be."""
         return holder in self._holders
 
+    def memory_bytes(self) -> int:
+        """The size of its linear memory, which is freed when it ends."""
+        with self._lock:
+            return 0 if self._ended else self.instance.memory_bytes
+
+    def blockers(self) -> list[str]:
+        """Why the frozen container cannot migrate. Raises NotRunning, because its instance may have been freed."""
+        with self._lock:
+            self._check_frozen()
+            return self.instance.blockers()
+
     def capture(self) -> Snapshot:
         """The frozen container's state, with the list of held events sealed.
 
         Its memory is live: it must be read before the container goes on, and stays readable when it ends.
         """
         with self._lock:
-            if self._frozen is None or self._ended or self._stopping:
-                raise NotRunning
-            return self.instance.capture(self._frozen, self._backlog.events.seal())
+            return self.instance.capture(self._check_frozen(), self._backlog.events.seal())
+
+    def _check_frozen(self) -> int:
+        """Returns the time of the freeze. Raises NotRunning."""
+        if self._frozen is None or self._ended or self._stopping:
+            raise NotRunning
+        return self._frozen
 
     def late_events(self) -> list[HeldEvent]:
         """Events that the snapshot does not carry; after a move they are the replacement's."""

@@ -127,7 +127,7 @@ class Container:
     def memory_bytes(self) -> int:
         """Linear memory in use."""
         thread = self.thread
-        return 0 if thread is None or thread.ended else thread.instance.memory_bytes
+        return 0 if thread is None else thread.memory_bytes()
 
     @property
     def cpu_ns(self) -> int:

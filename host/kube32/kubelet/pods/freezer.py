@@ -120,7 +120,7 @@ class Freezer:
         try:
             await self._freeze(thread, container, holder, timeout_ms)
             sections, too_much = await self._pack(thread, luggage)
-            found = [*blockers, *thread.instance.blockers(), *too_much]
+            found = [*blockers, *_blockers_of(thread), *too_much]
             if found:
                 raise NotMovable(found)
             return await self._capture(thread, holder, on_change, sections)
@@ -257,6 +257,13 @@ def _freezable(
         reason = text.blockers.entry_point(export=thread.instance.entry_point)
         raise NotMovable([reason, *blockers])
     return thread
+
+
+def _blockers_of(thread: PodThread) -> list[str]:
+    try:
+        return thread.blockers()
+    except NotRunning:
+        return [text.blockers.restarted()]
 
 
 def _took_effect(thread: PodThread, frozen: "asyncio.Future[bool]", timeout_ms: int) -> bool:

@@ -7,12 +7,14 @@ from pathlib import Path
 
 import pytest
 from tests.patience import PATIENCE_S
+from tests.support.waiting import until
 from tests.unit.kubelet import tools
 from tests.unit.kubelet.conftest import Bench, Node
 from tests.wat import SERVES
 
 from kube32.contract import LIMITS, Limits
 from kube32.formats.k32s import decode
+from kube32.kubelet.pods.luggage import Luggage
 
 IPC = {"resources": {"requests": {"hardware.kube32.io/ipc": "1"}}}
 # Answers when a message comes on the channel "go".
@@ -178,6 +180,26 @@ async def test_a_trap_while_a_freeze_waits_is_a_blocker(bench: Bench) -> None:
     assert reply.json["blockers"] == ["container restarted during the snapshot"]
     assert (await call).status == 500
     await bench.until_ready("bad")
+
+
+async def test_a_pod_that_is_deleted_while_its_luggage_is_packed_does_not_crash_the_node(bench, monkeypatch):
+    node, pack = await bench.node(), Luggage.pack
+    await bench.running("echo")
+    await bench.running("other")
+
+    async def has_dropped_it():
+        return len((await node.get("/pods")).json["items"]) == 1
+
+    async def pack_slowly(luggage):
+        packed = await pack(luggage)
+        bench.cluster.remove("Pod", "echo", "default")
+        await until(has_dropped_it)
+        return packed
+
+    monkeypatch.setattr(Luggage, "pack", pack_slowly)
+    reply = await node.checkpoint("echo")
+    assert (reply.status, reply.json["blockers"]) == (409, ["container restarted during the snapshot"])
+    assert (await node.ask("other")).status == 200
 
 
 async def test_every_blocker_on_the_node_is_named_and_the_pod_goes_on(bench: Bench) -> None:
