@@ -21,6 +21,8 @@ MARKUP = '<img src=x onerror="alert(1)"> & </h3><script>alert(2)</script>'
 DIALOG = "document.querySelector('ewt-install-dialog')?.shadowRoot"
 # ESP Web Tools abandons its Improv request to the blank board, which then fails uncaught after 30 s.
 UNANSWERED_PROBE = "Error fetching current state: TIMEOUT"
+# It also opens the port again 100 ms after a refused write, when its own reset has not yet closed it.
+EARLY_REOPENING = "The port is already open."
 SETTINGS, JOURNAL = slice(0x9000, 0x9010), slice(0x6A0000, 0x6A0010)
 
 
@@ -98,6 +100,7 @@ async def test_a_board_is_flashed_gets_wifi_and_keeps_its_data_at_a_second_flash
             assert holds(board, image)
             assert board.flash[SETTINGS] == board.flash[JOURNAL] == b"settings, state."
 
+            assert not any(EARLY_REOPENING in error for error in page.errors)
             small = partitions.binary(partitions.of_board(catalog.board("generic-s3-4mb")))
             board.flash[TABLE_AT : TABLE_AT + len(small)] = small
             before = bytes(board.flash)
@@ -108,4 +111,5 @@ async def test_a_board_is_flashed_gets_wifi_and_keeps_its_data_at_a_second_flash
 
             loaded = await page.run("performance.getEntriesByType('resource').map(entry => entry.name)")
             assert loaded and all(name.startswith(url) for name in loaded)
-            assert len(page.errors) <= 1 and all(UNANSWERED_PROBE in error for error in page.errors)
+            errors = [error for error in page.errors if EARLY_REOPENING not in error]
+            assert len(errors) <= 1 and all(UNANSWERED_PROBE in error for error in errors)
