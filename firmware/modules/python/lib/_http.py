@@ -1,7 +1,5 @@
 """The node's HTTP call, for `requests` and `Device`. A wait suspends the thread, as a sleep does."""
 
-import gc
-
 import _k32
 from micropython import const
 
@@ -18,28 +16,27 @@ _EMFILE = const(24)
 _ECONNRESET = const(104)
 _USES_THREAD = const(0)
 
-_last = 0  # a snapshot has it, so no id is used again after a restore
-
 if not _k32.getenv("K32_HTTP_OPEN"):
     import _whole_call  # noqa: F401 (an import takes a file handle, and later none may be free)
 
 
 def _checked(value: int) -> int:
     if value < 0:
+        error = OSError
         try:
             from _http_errors import error
-        except OSError:  # an import needs a free file handle
-            error = OSError
-        raise error(-value)
+        finally:  # an import needs a free file handle; `except` would take more heap
+            raise error(-value)
     return value
 
 
 class Call:
     """It is closed when it is collected. Its id is negative, unlike that of a socket."""
 
+    id = 0  # the latest one; a snapshot has it, so no id is used again after a restore
+
     def __init__(self) -> None:
-        global _last
-        self.id = _last = _last - 1
+        self.id = Call.id = Call.id - 1
         self.guard = _k32.net(_NET_GUARD, self.id)
 
     def run(self, key: int, *args: object) -> int:
@@ -70,6 +67,8 @@ def begin(method: str, url: str, headers: str, data: bytes, size: int, timeout: 
     call = Call()
     args = method, url, headers, data, size, timeout, flags
     if (value := call.run(_HTTP_OPEN, *args)) == -_EMFILE:
+        import gc
+
         gc.collect()  # closes the dropped calls
         value = call.run(_HTTP_OPEN, *args)
     if value < 0:
