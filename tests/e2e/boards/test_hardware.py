@@ -122,7 +122,7 @@ def test_the_firmware_and_the_python_node_give_equal_results_and_pixels(cluster)
     for name in ("cardputer", "cardputer-adv"):
         cluster.board(name, "--profile", "board", "--hardware", name)
     said = cluster.cli("conformance", "--only", "hardware", "--strict", "--timeout", str(PATIENCE_S))
-    assert "11 matching, 0 different" in said
+    assert "12 matching, 0 different" in said
 
 
 def remove_workloads(cluster, node):
