@@ -222,8 +222,8 @@ def test_a_control_plane_and_a_second_board_need_only_their_cables(desk, bystand
 
     # flash borrows the port.
     flash = ("flash", "devkit", "--from", str(desk.image), "--json")
-    assert "plane runs a pod" in desk.build(plane, *flash, code=4)
-    flashed = json.loads(desk.build(plane, *flash, "--force"))
+    assert "second runs a pod" in desk.build(worker, *flash, code=4)
+    flashed = json.loads(desk.build(plane, *flash))
     assert flashed["node"]["node"] == "plane"
     assert desk.count() == 5
     assert token not in Path(desk.link(plane)["log"]).read_text()
