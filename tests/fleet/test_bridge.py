@@ -206,8 +206,9 @@ def test_logs_are_streamed_to_the_api_server_alone(lab, tmp_path):
     assert ask(url, verify=False, cert=str(tmp_path / "user.pem")).status_code == 403
     pki.Authority.open(tmp_path, LIMITS).client_pair(tmp_path / "forged.pem", KUBELET_CLIENT)
     for certificate in (None, str(tmp_path / "forged.pem")):
-        with pytest.raises(requests.ConnectionError):
-            ask(url, verify=False, cert=certificate)
+        # OpenSSL can keep a failed write's error for the thread, and report it for its next connection.
+        with ThreadPoolExecutor() as thread, pytest.raises(requests.ConnectionError):
+            thread.submit(ask, url, verify=False, cert=certificate).result()
 
 
 def test_the_account_is_confined_to_its_site(lab):
