@@ -35,11 +35,6 @@ jobs:
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-python@v6
-        with:
-          # PlatformIO's ESP-IDF platform needs the older one.
-          python-version: |
-            3.13
-            3.14
       - run: make venv
       - name: Build with PlatformIO
         run: |

@@ -2,7 +2,6 @@
 one. What is missing is said at once: PlatformIO itself would try for a minute, and not say what.
 """
 
-import json
 import os
 import re
 import shutil
@@ -21,17 +20,14 @@ from kube32_build import folders
 from kube32_build.compile import narrow_loads, oversize, pio
 from kube32_build.compile.pio import platformio
 from kube32_build.generate import partitions, project
+from kube32_build.generate.pins import IDF_VERSION, IDF_VERSIONS
 from kube32_build.image import images, padding, signing
 from kube32_build.image.firmware_signature import key_digest
 from kube32_build.image.signing import SigningKey
 from kube32_build.probes import within
 from kube32_build.steps import alone
 
-IDF_VERSION = "5.5.3"
-# Those whose private data structures match what the firmware expects: see platform/esp32s3/versions.cpp.
-IDF_VERSIONS = (IDF_VERSION, "5.5.4", "5.5.5")
 IDF_ADVICE = f"activate ESP-IDF {IDF_VERSION}, or unset IDF_PATH to build with PlatformIO"
-PLATFORM = ("espressif32", "6.13.0")
 REGISTRY = "https://api.registry.platformio.org/"
 _MIRROR = "https://api.registry.nm1.platformio.org/"
 ANSWER_S = 3.0
@@ -105,23 +101,26 @@ def _compile(board: Board, folder: Path) -> None:
     uses_platformio = not idf_command(environment)
     if uses_platformio:
         environment["PLATFORMIO_CORE_DIR"] = str(_core_dir(environment))
-        environment["PLATFORMIO_SETTING_FORCE_VERBOSE"] = "false"  # this platform fails in a verbose build
-        if not _has_platform(environment):
+        if pio.missing_package(_core_dir(environment)):
             _warn_of_low_space(_core_dir(environment))
     print(f"Building {folder} with {' '.join(command[:-1])}", file=sys.stderr, flush=True)
     # A first build also installs what the builds of all boards share.
-    installs = uses_platformio and not pio.has_environment(_core_dir(environment), IDF_VERSION)
+    installs = uses_platformio and not _is_installed(_core_dir(environment))
     with alone(folder.parent) if installs else nullcontext():
         done = subprocess.run(command, cwd=folder, env=environment, stdout=sys.stderr, check=False)
     if done.returncode == 0:
         return
     tool = "PlatformIO" if uses_platformio else "ESP-IDF"
     problem = f"{tool} could not build {board.id}: see its output above"
-    if uses_platformio and pio.discard_incomplete_environment(_core_dir(environment), IDF_VERSION):
+    if uses_platformio and pio.discard_incomplete_environment(_core_dir(environment)):
         problem += ". ESP-IDF's Python packages are incomplete; run this again to reinstall them"
     elif not str(folder).isascii() and not folders.is_safe(folder):
         problem += f". ESP-IDF may need an ASCII path; set {paths.BUILD_VARIABLE} to one"
     raise UserError(problem)
+
+
+def _is_installed(core: Path) -> bool:
+    return pio.missing_package(core) is None and pio.has_environment(core)
 
 
 def _warn_of_low_space(core: Path) -> None:
@@ -148,10 +147,7 @@ def _command(environment: Mapping[str, str], folder: Path) -> list[str]:
         raise UserError(".\n".join([*found, elsewhere]))
     if idf := idf_command(environment):
         return [*idf, "build"]
-    program = str(platformio())
-    older_python = pio.fallback_python(program)
-    pio.discard_unusable_environment(_core_dir(environment), IDF_VERSION)
-    return [*(pio.install(older_python) if older_python else [program]), "run"]
+    return [str(platformio()), "run"]
 
 
 def obstacles(environment: Mapping[str, str], folder: Path) -> list[str]:
@@ -168,16 +164,12 @@ def obstacles(environment: Mapping[str, str], folder: Path) -> list[str]:
         )
         if folders.has_space(path)
     ]
-    if program := platformio():
-        try:
-            pio.fallback_python(program)
-        except UserError as error:
-            found.append(str(error))
-    else:
+    if not platformio():
         found.append("PlatformIO is missing. Install it: pip install platformio")
-    if not _has_platform(environment) and (why := _unreachable(REGISTRY)) and _unreachable(_MIRROR):
+    missing = pio.missing_package(_core_dir(environment))
+    if missing and (why := _unreachable(REGISTRY)) and _unreachable(_MIRROR):
         found.append(
-            f"PlatformIO's {'@'.join(PLATFORM)} is not installed, and its registry cannot be reached: {why}. "
+            f"PlatformIO's {missing} is not installed, and its registry cannot be reached: {why}. "
             "Check the internet connection"
         )
     return found
@@ -216,19 +208,6 @@ def _core_dir(environment: Mapping[str, str]) -> Path:
     if sys.platform == "win32" and on_drive.is_dir():  # PlatformIO prefers it
         return on_drive
     return usual if folders.is_safe(usual) else folders.safe_root() / "platformio"
-
-
-def _has_platform(environment: Mapping[str, str]) -> bool:
-    """Whether PlatformIO has what builds for these chips: it then needs no internet."""
-    core = _core_dir(environment)
-    for file in core.glob(f"platforms/{PLATFORM[0]}*/platform.json"):
-        try:
-            version = json.loads(file.read_text(encoding="utf-8")).get("version")
-        except OSError, ValueError, AttributeError:
-            continue
-        if version == PLATFORM[1] and any(core.glob("packages/framework-espidf*/package.json")):
-            return True
-    return False
 
 
 def _unreachable(address: str) -> str | None:

@@ -102,5 +102,4 @@ def _builder() -> Finding:
     if obstacles or program is None:
         found = f"{program} cannot build the firmware" if program else "not installed"
         return Finding("PlatformIO", found, ". ".join(obstacles), is_needed=False)
-    python = pio.fallback_python(program)
-    return Finding("PlatformIO", f"{program}; builds run it with {python}" if python else program)
+    return Finding("PlatformIO", program)

@@ -18,7 +18,7 @@ from kube32.console.errors import UserError
 from kube32.contract import paths
 from kube32.system.disk import write_atomic
 from kube32_build import folders
-from kube32_build.generate import board_conflicts, firmware, link_order, partitions, tcp
+from kube32_build.generate import board_conflicts, firmware, link_order, partitions, pins, tcp
 from kube32_build.generate.templating import environment
 
 SOURCES = paths.FIRMWARE
@@ -186,6 +186,7 @@ def _facts(board: Board) -> dict[str, object]:
         "has_large_data_cache": _has_large_data_cache(board),
         "tcp": tcp.receive_limits(board),
         "descriptors": _descriptors(board),
+        "pins": pins,
         "platformio_board": PLATFORMIO_BOARDS[board.chip],
         "flash_mb": board.flash_bytes >> 20,
         "always_internal_bytes": ALWAYS_INTERNAL_BYTES,

@@ -12,8 +12,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from kube32_build.compile import esp
-from kube32_build.generate import firmware, project
+from kube32_build.generate import firmware, pins, project
 
 from kube32.boards import catalog
 
@@ -206,14 +205,14 @@ def test_mapped_flash_stays_correct_on_qemus_mmu(folders, tmp_path):
     assert wrapped == "image 11 12, unmapped 1; data 24 25 16"
 
 
-@pytest.mark.parametrize("version", ["5.4.3", "5.5.2", *esp.IDF_VERSIONS, "5.5.6", "6.0.0"])
+@pytest.mark.parametrize("version", ["5.4.3", "5.5.2", *pins.IDF_VERSIONS, "5.5.8", "6.0.0"])
 def test_only_the_supported_versions_of_esp_idf_compile(version, folders):
     defined = f"-DESP_IDF_VERSION=ESP_IDF_VERSION_VAL({version.replace('.', ',')})"
     done = compile_with(folders, "-fsyntax-only", defined, LAYER / "versions.cpp")
-    assert (done.returncode == 0) == (version in esp.IDF_VERSIONS)
+    assert (done.returncode == 0) == (version in pins.IDF_VERSIONS)
     assert (
         done.returncode == 0
-        or f"needs ESP-IDF {esp.IDF_VERSIONS[0]} to {esp.IDF_VERSIONS[-1]}" in done.stderr
+        or f"needs ESP-IDF {pins.IDF_VERSIONS[0]} to {pins.IDF_VERSIONS[-1]}" in done.stderr
     )
 
 

@@ -137,7 +137,7 @@ def test_a_worker_that_is_far_too_large_is_sent_to_its_partitions():
 @pytest.mark.parametrize("variable", ["KUBE32_BUILD_DIR", "PLATFORMIO_CORE_DIR"])
 def test_a_space_in_a_path_is_refused_before_any_download(sources, tmp_path, monkeypatch, variable):
     monkeypatch.setattr(esp, "_unreachable", lambda address: None)
-    monkeypatch.setattr(esp.pio, "discard_unusable_environment", pytest.fail)
+    monkeypatch.setattr(esp.subprocess, "run", pytest.fail)
     monkeypatch.delenv("IDF_PATH", raising=False)
     monkeypatch.setenv("KUBE32_BUILD_DIR", str(tmp_path))
     monkeypatch.setenv(variable, str(tmp_path / "my files"))
@@ -164,7 +164,9 @@ def test_a_record_cannot_name_files_outside_its_project(sources, tmp_path):
     assert (tmp_path / "thesis").exists()
 
 
-@pytest.mark.parametrize(("version", "is_supported"), [("5.4.1", False), ("5.5.3", True), ("6.0.0", False)])
+@pytest.mark.parametrize(
+    ("version", "is_supported"), [("5.4.1", False), ("5.5.3", True), ("5.5.7", True), ("6.0.0", False)]
+)
 def test_an_unsupported_esp_idf_is_named(tmp_path, monkeypatch, version, is_supported):
     file = tmp_path / "tools/cmake/version.cmake"
     file.parent.mkdir(parents=True)

@@ -312,7 +312,7 @@ def test_a_build_without_platformios_packages_says_so_at_once(tmp_path: Path) ->
     try:
         done = CliRunner().invoke(app, ["--boards", str(tmp_path), "build", "offline"], env=nowhere)
         assert done.exit_code == 2
-        assert "espressif32@6.13.0 is not installed, and its registry cannot be reached: " in done.output
+        assert "espressif32@9.0.0 is not installed, and its registry cannot be reached: " in done.output
         assert (project.default_folder(catalog.board("offline", tmp_path)) / "platformio.ini").is_file()
     finally:
         shutil.rmtree(project.default_folder(catalog.board("offline", tmp_path)), ignore_errors=True)
