@@ -14,7 +14,7 @@ from kube32.console.errors import UserError
 from kube32.contract import paths
 from kube32.system import needs_unix
 from kube32_build import debian
-from kube32_build.compile import pypi_tools
+from kube32_build.compile import ccache, pypi_tools
 from kube32_build.generate import firmware
 from kube32_build.steps import alone, run
 from kube32_build.system_packages import MissingPackages
@@ -41,6 +41,7 @@ VARIANTS: dict[str, tuple[str, ...]] = {
         "-DKUBE32_CORE_ONLY=ON",
         "-DCMAKE_DISABLE_PRECOMPILE_HEADERS=ON",
         "-DCMAKE_LINK_DEPENDS_USE_LINKER=OFF",
+        "-DCMAKE_CXX_COMPILER_LAUNCHER=",  # Zig has its own cache
     ),
     # Whether each file includes what it needs.
     "alone": ("-DCMAKE_BUILD_TYPE=None", "-DCMAKE_CXX_FLAGS=-O0", "-DKUBE32_ALONE=ON"),
@@ -118,7 +119,6 @@ def build(
     if capped:  # the node takes a library of its own: only who asks for it has to wait
         library = mbedtls_of_32_bits(required=True) if target == "k32node" else None
         definitions.append(f"-DKUBE32_MBEDTLS={library or ''}")
-        definitions.append(f"-DCMAKE_CXX_COMPILER_LAUNCHER={';'.join(_shared_cache())}")
     place = folder(facts.id, variant)
     with alone(place):
         if variant == "zig":
@@ -128,20 +128,6 @@ def build(
     return place
 
 
-def _shared_cache() -> list[str]:
-    """The command that runs the compiler through ccache, if it is installed: most objects are equal for all boards."""
-    if shutil.which("ccache") is None:
-        return []
-    return [
-        "env",
-        f"CCACHE_DIR={paths.build_dir() / 'ccache'}",
-        f"CCACHE_BASEDIR={paths.build_dir()}",  # hides the name of each board's folder
-        "CCACHE_DEPEND=1",
-        "CCACHE_SLOPPINESS=pch_defines,time_macros",
-        "ccache",
-    ]
-
-
 def described(board: catalog.Board | str) -> catalog.Board:
     """The facts about a board. Raises UserError if there are none."""
     if isinstance(board, catalog.Board):
@@ -149,8 +135,16 @@ def described(board: catalog.Board | str) -> catalog.Board:
     return catalog.board(board)
 
 
-def compile_all(place: Path, target: str = "all", progress: Callable[[int], None] | None = None) -> None:
-    """Compiles what has changed, with all cores or as many as CMAKE_BUILD_PARALLEL_LEVEL says."""
+def compile_all(
+    place: Path,
+    target: str = "all",
+    progress: Callable[[int], None] | None = None,
+    compiler: str | None = None,
+) -> None:
+    """Compiles what has changed, with all cores or as many as CMAKE_BUILD_PARALLEL_LEVEL says.
+
+    `compiler` identifies a compiler that is not the system's, for `ccache.environment`.
+    """
 
     def follow(line: str) -> None:
         if progress is not None and (found := re.match(r"\[ *(\d+)%\]", line)):
@@ -159,6 +153,7 @@ def compile_all(place: Path, target: str = "all", progress: Callable[[int], None
     jobs = os.environ.get("CMAKE_BUILD_PARALLEL_LEVEL") or str(os.cpu_count() or 1)
     run(
         [pypi_tools.cmake() or "cmake", "--build", str(place), "--parallel", jobs, "--target", target],
+        ccache.environment(compiler),
         on_line=follow,
     )
 
@@ -224,6 +219,7 @@ def configure(board: catalog.Board, place: Path, definitions: Sequence[str]) -> 
         *(pypi_tools.cmake() or "cmake", "-S", str(paths.FIRMWARE), "-B", str(place)),
         f"-DKUBE32_GENERATED={place / 'generated'}",
         f"-DKUBE32_INTERPRETER_IN_IRAM={in_iram}",
+        f"-DCMAKE_CXX_COMPILER_LAUNCHER={';'.join(ccache.launcher())}",
         *definitions,
     ]
     # The build notices changed and new sources by itself, but fails on a target that CMake has not seen.

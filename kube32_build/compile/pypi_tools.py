@@ -1,6 +1,5 @@
 """Build tools from PyPI, for systems without a C++ toolchain: CMake, and Zig's clang."""
 
-import os
 import platform
 import shlex
 import shutil
@@ -30,10 +29,9 @@ _LIBRARY_FLAGS = (
 
 
 def cmake() -> str | None:
-    """The system's CMake, or else the wheel's. Activating the environment does not change the choice."""
+    """The wheel's CMake, or else the system's. Clones share cached objects only with CMake 4 or newer."""
     scripts = sysconfig.get_path("scripts")
-    folders = [folder for folder in os.get_exec_path() if folder != scripts]
-    return shutil.which("cmake", path=os.pathsep.join([*folders, scripts]))
+    return shutil.which("cmake", path=scripts) or shutil.which("cmake")
 
 
 def zig_definitions(folder: Path) -> list[str]:

@@ -51,6 +51,12 @@ def version() -> str:
     return done.stdout.strip()
 
 
+def identity() -> str:
+    """A text that changes with the compiler, and is equal for all clones. The toolchain must be set up."""
+    banner = subprocess.run([tool("g++"), "--version"], capture_output=True, text=True, check=False)
+    return f"{_recipe()} {banner.stdout}"
+
+
 def missing() -> list[str]:
     """Debian packages that are not installed."""
     packages: dict[str, str] = _DATA["packages"]
@@ -104,10 +110,15 @@ def _there(probe: str) -> bool:
 
 
 def _wanted() -> str:
-    """A digest of everything that the toolchain is made from, and of its place, which its programs know."""
+    """A digest of the toolchain's recipe and of its place, which its programs know."""
+    return hashlib.sha256(bytes(CACHE) + _recipe().encode()).hexdigest()
+
+
+def _recipe() -> str:
+    """A digest of everything that the toolchain is made from."""
     here = Path(__file__).parent
     parts = [Path(__file__), here.parent / "debian.py", here / "toolchain.yaml", _PLATFORM / "core_config.c"]
-    return hashlib.sha256(b"".join([bytes(CACHE), *(part.read_bytes() for part in parts)])).hexdigest()
+    return hashlib.sha256(b"".join(part.read_bytes() for part in parts)).hexdigest()
 
 
 # --- sources

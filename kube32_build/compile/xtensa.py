@@ -38,7 +38,7 @@ def build() -> Path:
                 f"-DKUBE32_TOOLCHAIN={toolchain.CACHE}",
             ),
         )
-        compile_all(target)
+        compile_all(target, compiler=toolchain.identity())
     return program()
 
 

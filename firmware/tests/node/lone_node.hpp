@@ -3,6 +3,7 @@
 
 #include "../../src/kubelet/fence.hpp"
 #include "../../src/kubelet/services.hpp"
+#include "examples_folder.hpp"
 
 #include "kube32/formats/sha256.hpp"
 #include "kube32/generated/names.hpp"
@@ -67,7 +68,7 @@ struct World {
     // The pod b/a with the container c, whose module is an example's.
     client::ObjectPtr pod(std::string_view example, std::string_view uid = "u") {
         const std::string name(example);
-        const auto wasm = platform::read_file(std::string(KUBE32_EXAMPLES "/") + name + "/" + name + ".wasm");
+        const auto wasm = platform::read_file(std::string(examples_folder) + name + "/" + name + ".wasm");
         if (!wasm) {
             std::abort();
         }

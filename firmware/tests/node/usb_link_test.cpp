@@ -9,6 +9,7 @@
 
 #include "../testing.hpp"
 #include "desk.hpp"
+#include "examples_folder.hpp"
 
 #include <fstream>
 #include <sstream>
@@ -132,7 +133,7 @@ async::Task<void> stop_reading_the_link(LinkBench &bench) {
 } // namespace
 
 TEST_CASE("the link's codec agrees with the vectors that the computer's is tested with") {
-    std::ifstream file(KUBE32_EXAMPLES "/../tests/contract/link_frames.txt");
+    std::ifstream file(std::string(examples_folder) + "../tests/contract/link_frames.txt");
     size_t vectors = 0;
     for (std::string row; std::getline(file, row);) {
         std::array<unsigned, 6> header{};
