@@ -235,6 +235,7 @@ def _wrapped(board: Board) -> list[str]:
         "strerror",
         "esp_reset_reason",
         "esp_panic_handler",
+        "esp_flash_init_main",
         "_printf_float",
         "_scanf_float",
         *(_PSRAM_PROBE if board.chip == "esp32s3" and not board.is_emulated else ()),

@@ -199,6 +199,15 @@ def test_native_code_is_blamed_only_for_a_crash_of_its_core_and_build(folders, t
     assert boots("A1", "A", "B1", "A") == ["on", "off blames", "on", "off blames"]
 
 
+def test_a_flash_chip_without_quad_mode_starts_in_dual_mode(folders, tmp_path):
+    start = model("flash_mode", ["flash_mode.cpp"], folders, tmp_path)
+    assert start("quad") == ["qio", "qio"]
+    assert start("dual") == ["aborts", "dio"]
+    assert start("absent") == ["aborts", "aborts"]
+    files = project.files(catalog.board("cardputer"), with_sources=False)
+    assert b"--wrap=esp_flash_init_main" in files["components/kube32/CMakeLists.txt"]
+
+
 def test_mapped_flash_stays_correct_on_qemus_mmu(folders, tmp_path):
     without, wrapped = model("qemu_flash", ["qemu_flash.cpp"], folders, tmp_path)()
     assert without == "image -1 -1, unmapped 1; data 14 15 16"

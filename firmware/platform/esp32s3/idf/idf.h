@@ -254,6 +254,14 @@ BaseType_t xSemaphoreGiveRecursive(SemaphoreHandle_t semaphore);
 esp_err_t esp_task_wdt_add(TaskHandle_t task);
 esp_err_t esp_task_wdt_reset();
 
+// --- esp_flash.h
+constexpr esp_err_t ESP_ERR_FLASH_NO_RESPONSE = ESP_ERR_INVALID_RESPONSE;
+enum esp_flash_io_mode_t { SPI_FLASH_DIO = 3, SPI_FLASH_QOUT, SPI_FLASH_QIO };
+struct esp_flash_t {
+    esp_flash_io_mode_t read_mode;
+};
+bool esp_flash_is_quad_mode(const esp_flash_t *chip);
+
 // --- esp_partition.h
 enum esp_partition_type_t { ESP_PARTITION_TYPE_DATA = 1 };
 enum esp_partition_subtype_t { ESP_PARTITION_SUBTYPE_ANY = 0xFF };
