@@ -16,8 +16,8 @@ jobs:
       CONSTRAINTS: /dev/null
       PYTHON: python3
     steps:
-      - uses: actions/checkout@v5
-      - uses: actions/setup-python@v6
+      - uses: actions/checkout@v7
+      - uses: actions/setup-python@v7
         with:
           python-version: "3.x"
       - run: make .venv/.test

@@ -16,10 +16,10 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-python@v6
+      - uses: actions/setup-python@v7
       - run: |
           make venv
           .venv/bin/python -c "import pathlib, kube32_build.packaging.release as r; r.make_wheel(pathlib.Path('wheel'))"
@@ -46,11 +46,11 @@ jobs:
     env:
       VENV_PYTHON: venv/${{ matrix.scripts }}/python
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-python@v6
-      - uses: actions/download-artifact@v7
+      - uses: actions/setup-python@v7
+      - uses: actions/download-artifact@v8
         with:
           name: journey-wheel
           path: wheel

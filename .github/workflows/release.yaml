@@ -21,7 +21,7 @@ jobs:
           apt-get update
           apt-get install -y --no-install-recommends ca-certificates git make \
             cmake g++ libmbedtls-dev doctest-dev
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - uses: ./.github/actions/python
@@ -40,16 +40,16 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-python@v6
+      - uses: actions/setup-python@v7
       - run: make test
       - name: Build the wheel, with the Python runtime
         env:
           KUBE32_REPOSITORY: ${{ github.server_url }}/${{ github.repository }}
         run: .venv/bin/python -c 'import pathlib, kube32_build.packaging.release as r; r.make_wheel(pathlib.Path("dist"))'
-      - uses: actions/download-artifact@v7
+      - uses: actions/download-artifact@v8
         with:
           pattern: kube32-*
           path: dist
@@ -84,7 +84,7 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v7
+      - uses: actions/download-artifact@v8
         with:
           name: release
       - name: Attach the files to the release

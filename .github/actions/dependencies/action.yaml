@@ -8,7 +8,7 @@ runs:
       run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
     - uses: ./.github/actions/python
     - name: WebAssembly spec suite
-      uses: actions/checkout@v5
+      uses: actions/checkout@v7
       with:
         repository: WebAssembly/testsuite
         ref: e25ae159357c055b3a6fac99043644e208d26d2a

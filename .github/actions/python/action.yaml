@@ -5,7 +5,7 @@ runs:
   using: composite
   steps:
     # make deps also installs Kubernetes, etcd, Helm and k9s with it.
-    - uses: mamba-org/setup-micromamba@v2
+    - uses: mamba-org/setup-micromamba@v3
       with:
         init-shell: none
     - shell: sh
