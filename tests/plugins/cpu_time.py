@@ -1,6 +1,8 @@
 """Reports the CPU time of each part of the suite, and the tests that computed or waited longest."""
 
 import os
+import shlex
+import sys
 from collections import Counter
 from collections.abc import Generator, Iterator
 from contextlib import suppress
@@ -8,8 +10,9 @@ from pathlib import Path
 
 import pytest
 from _pytest.terminal import TerminalReporter
+from execnet import XSpec
 
-from tests.plugins import costs
+from tests.plugins import costs, subreaper
 
 # The tests that cost most are named at the end: so many, and none below so many seconds.
 NAMED = 15
@@ -18,17 +21,18 @@ NAMED_FROM_S = 5
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--cpu-time", action="store_true", help="Report where the CPU time went.")
-    parser.addoption("--record-costs", action="store_true", help=f"Write the CPU times to {costs.TABLE}.")
+    parser.addoption("--costs-to", type=Path, metavar="FILE", help="Write each test file's CPU time to FILE.")
 
 
 def pytest_configure(config: pytest.Config) -> None:
-    selects_tests = any(config.getoption(name, None) for name in ("keyword", "lf", "share"))
+    options = ("keyword", "markexpr", "deselect", "lf", "share")
+    selects_tests = any(config.getoption(name, None) for name in options)
     names_tests = any("::" in argument for argument in config.args)
-    if config.getoption("record_costs") and (selects_tests or names_tests):
+    if config.getoption("costs_to") and (selects_tests or names_tests):
         raise pytest.UsageError(
-            "--record-costs needs whole files, so it excludes -k, --lf, --share and FILE::TEST"
+            "--costs-to needs whole files, so it excludes -k, -m, --deselect, --lf, --share and FILE::TEST"
         )
-    if config.getoption("cpu_time") or config.getoption("record_costs"):
+    if config.getoption("cpu_time") or config.getoption("costs_to"):
         config.pluginmanager.register(Meter())
 
 
@@ -42,9 +46,17 @@ class Meter:
     def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
         self.reports.append(report)
 
-    def pytest_terminal_summary(self, config: pytest.Config) -> None:
-        if config.getoption("record_costs") and not hasattr(config, "workerinput"):
-            costs.record(config.rootpath, self.reports)
+    @pytest.hookimpl(optionalhook=True)
+    def pytest_xdist_setupnodes(self, specs: list[XSpec]) -> None:
+        if sys.platform == "linux":
+            for spec in specs:
+                spec.python = shlex.join([sys.executable, "-I", subreaper.__file__, sys.executable])
+
+    def pytest_sessionfinish(self, session: pytest.Session, exitstatus: int) -> None:
+        file = session.config.getoption("costs_to")
+        is_cut_short = exitstatus == pytest.ExitCode.INTERRUPTED or session.shouldfail
+        if file and not is_cut_short and not hasattr(session.config, "workerinput"):
+            costs.write(file, costs.measured(self.reports))
 
     def pytest_collection_finish(self) -> None:
         self.before_s = processor_s()
@@ -57,7 +69,8 @@ class Meter:
         if report.when != "teardown":  # once for each test, because it reads /proc for every descendant
             return report
         now_s = processor_s()
-        report.user_properties.append(("processor_s", now_s - self.before_s))
+        # The total falls if the kernel discards a process's time, as it does when a PID namespace terminates.
+        report.user_properties.append(("processor_s", max(now_s - self.before_s, 0)))
         report.user_properties.append(("group", costs.group_of(item)))
         self.before_s = now_s
         return report
@@ -65,6 +78,8 @@ class Meter:
 
 def processor_s() -> float:
     """What this process and its descendants have computed so far. Without /proc, those that still run are left out."""
+    if os.environ.get(subreaper.VARIABLE) == str(os.getppid()):
+        return _processor_s(str(os.getppid()))
     return sum(os.times()[:4]) + sum(map(_processor_s, _children("self")))
 
 

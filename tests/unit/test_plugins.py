@@ -1,6 +1,5 @@
 """The test suite's own rules: tiers, shares, order, skips, ports and lease timers."""
 
-import fnmatch
 import os
 import re
 import subprocess
@@ -11,25 +10,11 @@ import pytest
 import yaml
 from tests import edited, leases
 from tests.conftest import ROOT, own_port
-from tests.plugins import affected, budget, costs
+from tests.plugins import costs
 from tests.plugins.tiers import START_FIRST
+from tests.support.pytest_runs import run, write_files
 
 pytestmark = pytest.mark.tier("slow")
-
-
-def run(folder, plugin, *arguments):
-    environment = {**os.environ, "PYTHONPATH": str(ROOT), "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"}
-    environment.pop("PYTEST_ADDOPTS", None)
-    command = [
-        sys.executable,
-        "-m",
-        "pytest",
-        "-q",
-        "--import-mode=importlib",
-        "-p",
-        f"tests.plugins.{plugin}",
-    ]
-    return subprocess.run([*command, *arguments], cwd=folder, env=environment, capture_output=True, text=True)
 
 
 def test_a_run_leaves_the_clusters_of_its_user_alone(tmp_path):
@@ -110,103 +95,11 @@ def test_the_shares_partition_a_selection_and_split_only_large_files(tmp_path):
     assert "5/4 is not K/N" in run(tmp_path, "share", "--share=5/4").stderr
 
 
-def write_files(root, files):
-    for name, content in files.items():
-        (root / name).parent.mkdir(parents=True, exist_ok=True)
-        (root / name).write_text(content)
-
-
 def test_a_costly_file_gets_a_share_of_its_own(tmp_path):
     write_files(tmp_path, {f"test_{name}.py": "def test_it(): pass\n" for name in "abcd"})
     write_files(tmp_path, {costs.TABLE: f"{costs.HEADER}\ntest_d.py\tslow\t500\n"})
     shares = [collect(tmp_path, "share", f"--share={k}/2") for k in (1, 2)]
     assert shares == [["test_d.py::test_it"], [f"test_{name}.py::test_it" for name in "abc"]]
-
-
-def test_recording_replaces_only_the_costs_of_what_ran(tmp_path):
-    rows = [f"test_{name}.py\tslow\t500\n" for name in ("busy", "deleted", "skipped")]
-    files = {
-        costs.TABLE: f"{costs.HEADER}\n{''.join(rows)}test_busy.py\tnightly\t7\n",
-        "test_busy.py": "from time import process_time as t\ndef test_it():\n end = t() + 0.4\n while t() < end: pass",
-        "test_skipped.py": "import pytest\ndef test_it(): pytest.skip()",
-    }
-    write_files(tmp_path, files)
-    assert "needs whole files" in run(tmp_path, "cpu_time", "--record-costs", "-k", "busy").stderr
-    run(tmp_path, "cpu_time", "--record-costs", "-p", "xdist.plugin", "-n1")
-    recorded = costs.read(tmp_path)
-    assert 0.3 <= recorded.pop(("test_busy.py", "slow")) < 500
-    assert recorded == {("test_busy.py", "nightly"): 7, ("test_skipped.py", "slow"): 500}
-
-
-SLOW = {(f"tests/e2e/test_{number}.py", "slow"): 10 for number in range(30)}
-NIGHTLY = {(f"tests/test_{seconds}.py", "nightly"): seconds for seconds in (100, 200, 300)}
-
-
-def chosen(seconds, budget_s, rotation=0, changed=(), affected_files=()):
-    selection = budget.select(seconds, budget_s, rotation, changed, affected_files)
-    assert sorted(chain(*selection.values())) == sorted(seconds)
-    return seconds.keys() - selection[budget.LEFT_OUT]
-
-
-def test_three_rotations_cover_the_slow_tier_without_any_budget():
-    required = {("tests/devices/test_guarantees.py", "slow"): 50}
-    runs = [chosen(SLOW | NIGHTLY | required, 0, rotation) for rotation in (7, 8, 9)]
-    assert set.union(*runs) == {*SLOW, *required}
-    assert set.intersection(*runs) == {*required}
-
-
-def test_changed_tests_precede_affected_ones_and_the_rest_fills_the_budget():
-    reserved = chosen(SLOW, 0)
-    budget_s = 10 * len(reserved) + 420
-    groups = chosen(SLOW | NIGHTLY, budget_s, 0, ["tests/test_300.py"], [file for file, _ in NIGHTLY])
-    assert sorted(NIGHTLY[group] for group in groups & NIGHTLY.keys()) == [100, 300]
-    assert reserved < groups
-    assert sum(map((SLOW | NIGHTLY).get, groups)) == budget_s
-
-
-def test_spare_time_reaches_the_nightly_tier_in_rotation():
-    assert {*chain(*(chosen(NIGHTLY, 300, rotation) for rotation in range(12)))} == {*NIGHTLY}
-
-
-def test_the_required_and_recorded_files_exist():
-    names = [path.relative_to(ROOT).as_posix() for path in ROOT.glob("tests/**/test_*.py")]
-    assert [pattern for pattern in budget.ALWAYS if not fnmatch.filter(names, pattern)] == []
-    assert {file for file, _ in costs.read(ROOT)} <= {*names}
-
-
-@pytest.mark.parametrize(
-    ("changed", "test"),
-    [
-        ("host/kairon/node/main.py", "tests/kairon/test_deaths.py"),
-        ("host/kube32/system/names.py", "tests/portability/test_pods.py"),
-        ("firmware/src/json/parser.cpp", "tests/fuzz/test_fuzz.py"),
-        ("firmware/src/mqtt/packets.cpp", "tests/home_assistant/test_home_assistant.py"),
-        ("tests/kairon/test_versions.py", "tests/kairon/test_versions.py"),
-        ("kube32_build/compile/core.py", "tests/contract/test_k32l_firmware.py"),
-    ],
-)
-def test_a_change_affects_its_tests_also_beside_an_unclassified_file(changed, test):
-    found = affected.tests_for(ROOT, [changed, "LICENSE"])
-    assert test in found
-    assert "tests/unit/test_polling.py" not in found
-
-
-def test_the_selection_for_recent_commits_is_printed(tmp_path):
-    git = ["git", "-c", "user.name=test", "-c", "user.email=test@example.invalid"]
-    for day, name in ((1, "tests/kairon/test_it.py"), (2, "host/kairon/a.py"), (2, "README.md")):
-        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
-        (tmp_path / name).write_text("def test_it(): pass\n")
-        environment = os.environ | {"GIT_COMMITTER_DATE": f"2026-01-0{day}T12:00:00Z"}
-        for command in (["init"], ["add", "."], ["commit", "--no-gpg-sign", "-m", "Edit"]):
-            subprocess.run([*git, *command], cwd=tmp_path, env=environment, check=True, capture_output=True)
-    nightly = "import pytest\n@pytest.mark.tier('nightly')\ndef test_it(): pass\n"
-    write_files(tmp_path, dict.fromkeys(("tests/kairon/test_costly.py", "tests/test_other.py"), nightly))
-    done = run(tmp_path, "budget", "-p", "xdist.plugin", "-n1", "--budget=120", "--changed-since=")
-    assert "Left out: 1 file(s), 90 s of CPU time\n  tests/test_other.py (nightly)" in done.stdout, done
-    assert "2 passed" in done.stdout
-    assert "--rotation needs --budget" in run(tmp_path, "budget", "--rotation=1").stderr
-    assert affected.changed_files(tmp_path, "HEAD~") == ["README.md"]
-    assert affected.changed_files(tmp_path, "unknown") is None
 
 
 def test_reverse_keeps_the_order_of_the_files(tmp_path):
