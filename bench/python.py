@@ -101,7 +101,7 @@ def run() -> Path:
 
 
 def _from_suite(parameters: dict[str, str]) -> dict[str, str]:
-    files = source.files_of(source.archive(runtime.cache_dir()), [_SUITE])
+    files = source.files_of(source.archive(), [_SUITE])
     return {
         name: files[f"{_SUITE}{name}.py"].decode() + f"\nbm_setup({values})[0]()\nprint('done')\n"
         for name, values in parameters.items()

@@ -7,7 +7,8 @@ from functools import cache
 from pathlib import Path
 
 from kube32.console.errors import UserError
-from kube32.contract import NAMES, paths
+from kube32.contract import ABI, CONSTANTS, NAMES, paths, shared_cache
+from kube32.contract.hardware import HARDWARE_LIMITS
 from kube32.python.compiling import Compiler
 from kube32.system.disk import write_atomic
 
@@ -18,6 +19,7 @@ _FLAT_MODULE = "micropython-flat.wasm"  # the compiler: the same code, with its 
 _CHECKSUMS = "SHA256SUMS"
 SOURCES = "library.json"
 """The file beside the module that has MicroPython's own Python modules."""
+_FILES = (MODULE, _FLAT_MODULE, SOURCES, NOTICES)
 PREBUILT = paths.ROOT / "python-runtime"
 """Where kube32_build/packaging/bundling.py puts these files."""
 DIGEST_CHARS = 12
@@ -45,7 +47,7 @@ class Runtime:
 
 
 def cache_dir() -> Path:
-    """The folder for the source archive and for what is built from it."""
+    """The folder for this installation's copy of the runtime, and for what is derived from it."""
     return paths.build_dir() / "python"
 
 
@@ -71,23 +73,39 @@ def compiler() -> Compiler:
 
 
 def _built() -> Path:
-    folder = cache_dir() / _inputs_digest()
+    digest = _inputs_digest()
+    folder = cache_dir() / digest[:DIGEST_CHARS]
     if not _is_intact(folder):
         from filelock import FileLock
-
-        from kube32.python.builder.assembly import _build_both, python_sources
 
         cache_dir().mkdir(parents=True, exist_ok=True)
         with FileLock(cache_dir() / "lock"):
             if not _is_intact(folder):
-                module, flat, notices = _build_both(OWN, cache_dir(), _report)
+                files = _from_shared_cache(digest) or _build(digest)
                 folder.mkdir(exist_ok=True)
-                write_atomic(folder / NOTICES, notices.encode(), mode=0o644)
-                write_atomic(folder / SOURCES, python_sources(cache_dir()), mode=0o644)
-                write_atomic(folder / _FLAT_MODULE, flat, mode=0o644)
-                write_atomic(folder / MODULE, module, mode=0o644)
+                for name, content in files.items():
+                    write_atomic(folder / name, content, mode=0o644)
                 write_atomic(folder / _CHECKSUMS, _checksums(folder), mode=0o644)
     return folder / MODULE
+
+
+def _from_shared_cache(digest: str) -> dict[str, bytes] | None:
+    """The runtime's files by name, if the shared cache has all of them."""
+    files = {name: content for name in _FILES if (content := shared_cache.load(f"{digest} {name}"))}
+    return files if len(files) == len(_FILES) else None
+
+
+def _build(digest: str) -> dict[str, bytes]:
+    """Builds the runtime's files, adds them to the shared cache, and returns them by name."""
+    from kube32.python.builder.assembly import _build_both, python_sources
+
+    module, flat, notices = _build_both(OWN, _report)
+    files = {MODULE: module, _FLAT_MODULE: flat, SOURCES: python_sources(), NOTICES: notices.encode()}
+    if _inputs_digest() == digest:  # no source was edited during the build
+        for name, content in files.items():
+            shared_cache.store(f"{digest} {name}", content)
+    shared_cache.trim()
+    return files
 
 
 def _is_intact(folder: Path) -> bool:
@@ -99,23 +117,30 @@ def _is_intact(folder: Path) -> bool:
 
 
 def _checksums(folder: Path) -> bytes:
-    names = (MODULE, _FLAT_MODULE, SOURCES, NOTICES)
-    lines = [f"{hashlib.sha256((folder / name).read_bytes()).hexdigest()}  {name}\n" for name in names]
+    lines = [f"{hashlib.sha256((folder / name).read_bytes()).hexdigest()}  {name}\n" for name in _FILES]
     return "".join(lines).encode()
 
 
 def _inputs_digest() -> str:
-    """Changes with the port and the build's code, which pins the source and the compiler."""
-    package = Path(__file__).parent
+    """Changes with the port, the contract's values that it uses, and the builder, which pins source and compiler."""
+    package = Path(__file__).parents[1]
     files = [
-        *OWN.glob("port/*.[ch]"),
+        *sorted(OWN.glob("port/*.[ch]")),
+        OWN / "NOTICE",
         *(OWN.parent / path for path in _DRIVER_HEADERS),
-        *package.glob("builder/*.py"),
+        *sorted(package.glob("python/builder/*.py")),
+        package / "formats/leb128.py",
+        package / "sdk/rendering.py",
+        package / "sdk/templates/bindings/k32_app_abi.h.j2",
     ]
-    digest = hashlib.sha256()
-    for file in sorted(files):
+    values = (
+        *(ABI, HARDWARE_LIMITS.i2c_bytes, HARDWARE_LIMITS.i2c_transfer_ms),
+        *(NAMES.handler_failed_prefix, NAMES.constants_section, CONSTANTS.module_constants_address),
+    )
+    digest = hashlib.sha256(repr(values).encode())
+    for file in files:
         digest.update(file.name.encode() + file.read_bytes())
-    return digest.hexdigest()[:DIGEST_CHARS]
+    return digest.hexdigest()
 
 
 def _report(step: str) -> None:

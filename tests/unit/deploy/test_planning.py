@@ -195,14 +195,15 @@ def test_another_source_archive_is_refused(tmp_path, monkeypatch):
     (tmp_path / "other.tar.xz").write_bytes(b"other")
     monkeypatch.setenv(source.SOURCE_VARIABLE, str(tmp_path / "other.tar.xz"))
     with pytest.raises(UserError, match=source.SHA256):
-        source.archive(tmp_path)
+        source.archive()
 
 
 def test_a_failed_download_names_its_cause(tmp_path, monkeypatch):
     monkeypatch.delenv(source.SOURCE_VARIABLE, raising=False)
+    monkeypatch.setenv("KUBE32_CACHE_DIR", str(tmp_path))
     monkeypatch.setenv("no_proxy", "127.0.0.1")
     with socket.socket() as closed:
         closed.bind(("127.0.0.1", 0))
         monkeypatch.setattr(source, "URLS", [f"http://127.0.0.1:{closed.getsockname()[1]}/source"])
         with pytest.raises(UserError, match=r"/source: Connection refused\. To use a copy"):
-            source.archive(tmp_path)
+            source.archive()

@@ -31,7 +31,7 @@ NOT_PASSING = {
 
 @cache
 def files():
-    found = source.files_of(source.archive(runtime.cache_dir()), [FOLDER])
+    found = source.files_of(source.archive(), [FOLDER])
     return {name.removeprefix(FOLDER): content.decode() for name, content in found.items()}
 
 

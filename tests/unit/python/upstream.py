@@ -44,7 +44,7 @@ NOT_PASSING = {
 
 @cache
 def files():
-    found = source.files_of(source.archive(runtime.cache_dir()), [f"tests/{name}/" for name in FOLDERS])
+    found = source.files_of(source.archive(), [f"tests/{name}/" for name in FOLDERS])
     return {
         name.removeprefix("tests/"): data.decode()
         for name, data in found.items()

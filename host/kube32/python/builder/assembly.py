@@ -4,7 +4,7 @@ import json
 import re
 import tempfile
 from collections.abc import Callable
-from functools import lru_cache
+from functools import cache
 from pathlib import Path
 
 from kube32.contract import limits_for
@@ -64,17 +64,11 @@ _NOTICES = {
 }
 
 
-def build(own: Path, cache: Path, report: Callable[[str], None]) -> tuple[bytes, str]:
-    """Returns the module and the notices. `own` has the port. Raises UserError."""
-    module, _, notices = _build_both(own, cache, report)
-    return module, notices
-
-
-def _build_both(own: Path, cache: Path, report: Callable[[str], None]) -> tuple[bytes, bytes, str]:
+def _build_both(own: Path, report: Callable[[str], None]) -> tuple[bytes, bytes, str]:
     """Returns the module with a constant segment, the one without, and the notices."""
     zig = compiler.find_zig()
     report(f"getting the source of MicroPython {source.VERSION}")
-    files = dict(_upstream(cache))
+    files = dict(_upstream())
     files |= {f"port/{path.name}": path.read_bytes() for path in (own / "port").glob("*.[ch]")}
     files |= {f"drivers/{Path(path).name}": (own.parent / path).read_bytes() for path in _DRIVER_HEADERS}
     report("compiling")
@@ -82,22 +76,22 @@ def _build_both(own: Path, cache: Path, report: Callable[[str], None]) -> tuple[
         for name, content in files.items():
             Path(scratch, name).parent.mkdir(parents=True, exist_ok=True)
             Path(scratch, name).write_bytes(content)
-        linked = compiler.link(Path(scratch), zig, cache / "objects")
+        linked = compiler.link(Path(scratch), zig)
     module = _with_constant_segment(linked)
     margin = limits_for("board").module_bytes - len(module)
     report(f"it has {len(module)} bytes, {margin} below the limit of a board without PSRAM")
     return module, _flat(linked), _notices(files, own)
 
 
-def python_sources(cache: Path) -> bytes:
+def python_sources() -> bytes:
     """MicroPython's modules that are written in Python, by path, as JSON. Raises UserError."""
     paths = [f"asyncio/{name}.py" for name in _ASYNCIO]
-    return json.dumps({path: _upstream(cache)[f"extmod/{path}"].decode() for path in paths}).encode()
+    return json.dumps({path: _upstream()[f"extmod/{path}"].decode() for path in paths}).encode()
 
 
-@lru_cache(1)
-def _upstream(cache: Path) -> dict[str, bytes]:
-    return source.files_of(source.archive(cache), _PARTS)
+@cache
+def _upstream() -> dict[str, bytes]:
+    return source.files_of(source.archive(), _PARTS)
 
 
 def _flat(linked: bytes) -> bytes:

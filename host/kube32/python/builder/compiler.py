@@ -58,10 +58,10 @@ def find_zig() -> Path:
     return Path(found.origin).parent
 
 
-def link(tree: Path, zig: Path, cache: Path | None = None) -> bytes:
+def link(tree: Path, zig: Path) -> bytes:
     """The linker's output. `tree` has MicroPython's source, and the port in `port`.
 
-    Object files are kept in the folder `cache`. Raises UserError.
+    Object files are kept in the shared cache. Raises UserError.
     """
     headers = [
         zig / "lib" / folder
@@ -71,7 +71,7 @@ def link(tree: Path, zig: Path, cache: Path | None = None) -> bytes:
     clang = [str(zig / "zig"), "clang", *_TARGET, *_OPTIONS, *includes]
     sources = _sources(tree)
     _generate_headers(tree, clang, sources)
-    kept = ObjectCache(cache or tree / "objects", tree)
+    kept = ObjectCache(tree)
 
     def compile_one(source: str) -> str:
         level = "-Os" if Path(source).stem in _HOT else "-Oz"
@@ -88,7 +88,6 @@ def link(tree: Path, zig: Path, cache: Path | None = None) -> bytes:
 
     with ThreadPoolExecutor(os.cpu_count()) as pool:
         objects = list(pool.map(compile_one, sources))
-    kept.prune()
     _run(
         [
             str(zig / "zig"),

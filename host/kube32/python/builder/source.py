@@ -9,8 +9,8 @@ from pathlib import Path, PurePosixPath
 
 import requests
 from kube32.console.errors import UserError
+from kube32.contract import shared_cache
 from kube32.sdk import https
-from kube32.system.disk import write_atomic
 
 VERSION = "1.25.0"
 NAME = f"micropython_{VERSION}+ds.orig.tar.xz"
@@ -23,8 +23,8 @@ URLS = tuple(
 _TIMEOUT_S = 30
 
 
-def archive(cache: Path) -> bytes:
-    """The verified archive: the file that SOURCE_VARIABLE names, a copy in `cache`, or a download. Raises UserError."""
+def archive() -> bytes:
+    """The verified archive: the file that SOURCE_VARIABLE names, a cached copy, or a download. Raises UserError."""
     if chosen := os.environ.get(SOURCE_VARIABLE):
         try:
             data = Path(chosen).read_bytes()
@@ -33,12 +33,10 @@ def archive(cache: Path) -> bytes:
         if not _is_pinned(data):
             raise UserError(f"{SOURCE_VARIABLE}: {chosen} is not {NAME}, whose SHA-256 is {SHA256}")
         return data
-    copy = cache / NAME
-    if copy.is_file() and _is_pinned(data := copy.read_bytes()):
-        return data
+    if cached := shared_cache.load(SHA256):
+        return cached
     data = _download()
-    cache.mkdir(parents=True, exist_ok=True)
-    write_atomic(copy, data, mode=0o644, durable=False)
+    shared_cache.store(SHA256, data)
     return data
 
 

@@ -7,7 +7,6 @@ import re
 from dataclasses import dataclass
 from functools import cache
 
-from kube32.python import runtime
 from kube32.python.builder import source
 
 _PREFIXES = (
@@ -83,7 +82,7 @@ class Case:
 
 @cache
 def files():
-    found = source.files_of(source.archive(runtime.cache_dir()), [f"tests/{each}" for each in _PREFIXES])
+    found = source.files_of(source.archive(), [f"tests/{each}" for each in _PREFIXES])
     return {path.removeprefix("tests/"): data for path, data in found.items()}
 
 
