@@ -1,3 +1,3 @@
 """Kube32: a small Kubernetes-compatible cluster whose WebAssembly pods move with their state."""
 
-__version__ = "0.9.0"
+__version__ = "0.10.0"

@@ -18,7 +18,6 @@ _VARIABLES = {
     "DEVICE_NAME": "relay",
     "DEVICE_DRIVER": "own",
     "DEVICE_TOPIC": "device.relay",
-    "DEVICE_ABI": "5",
     "DEVICE_INTERVAL_MS": "1000",
 }
 _BUSES = {"I2C_ADDR": hex(drivers.ADDRESS), "UART1_BAUD": "9600", "DEVICE_TICK_MS": ""}

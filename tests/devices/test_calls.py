@@ -2,7 +2,6 @@
 
 import json
 import random
-import struct
 
 import pytest
 
@@ -30,32 +29,15 @@ class Caller(Driver, OpenCalls):
         return [b"HTTP/1.1 200 OK\r\nContent-Type: application/json\r\n\r\n" + self.peer_report, b""]
 
     def host(self, name, signature):
-        usual = super().host(name, signature)
-        if name == "k32_env_get":
-            return lambda *a: 1 if self.announces(self.text(*a[:2])) else usual(*a)
-        return getattr(self, name) if hasattr(OpenCalls, name) else usual
+        return getattr(self, name) if hasattr(OpenCalls, name) else super().host(name, signature)
 
 
-class CallerOnOldNode(Caller):
-    answer = None
-
-    def host(self, name, signature):
-        return self._http_call if name == "k32_http_call" else super().host(name, signature)
-
-    def _http_call(self, *arguments):
-        out, capacity, length = arguments[8:11]
-        assert len(self.peer_report) <= capacity
-        self.write(out, self.peer_report)
-        self.write(length, struct.pack("<I", len(self.peer_report)))
-        return 200
-
-
-@pytest.mark.parametrize(("seed", "kind"), [(0, Caller), (1, Caller), (7, Caller), (1, CallerOnOldNode)])
-def test_the_dew_point_example_keeps_reading(seed, kind):
+@pytest.mark.parametrize("seed", [0, 1, 7])
+def test_the_dew_point_example_keeps_reading(seed):
     chance = random.Random(seed)
     spec = folder.read(EXAMPLE, "", PodFlags()).devices[1]["spec"]
     memory = int(spec["memory"].removesuffix("Ki")) << 10
-    device = kind("dew", code=spec["python"].encode(), memory=memory)
+    device = Caller("dew", code=spec["python"].encode(), memory=memory)
     device.run(seed % 3)
     device.peer_report = json.dumps(REPORT).encode()
     for _ in range(200):

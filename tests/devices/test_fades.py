@@ -49,7 +49,7 @@ def test_a_program_fades_a_light(kind, tmp_path):
     )
     device, calls, fades = Board(kind), [], kind == "light"
     (file := tmp_path / "main.py").write_text(source % ", over_s=60")
-    pod = Pod("", k32_http_call=http_server(calls, respond))
+    pod = Pod("", answer=http_server(calls, respond))
     pod.files["/python/code"] = program.read(file).packed().encode()
     assert [NOTE in line for line in pod.run(100).log[1:]] == [True] * (not fades)
     assert ["over_s" in json.loads(call[3]) for call in calls if call[0] == "POST"] == [fades] * 2

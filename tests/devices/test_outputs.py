@@ -324,7 +324,7 @@ def test_a_program_switches_an_output_by_a_condition_while_its_sensor_fails(kind
 
     for is_on in (True, False):
         source = f"from kube32 import Device\nprint(Device('fan{output}').set(on={is_on}, for_s=60))"
-        pod = Pod(source, k32_http_call=http_server(calls, respond))
+        pod = Pod(source, answer=http_server(calls, respond))
         assert (pod.log[0], device.is_on) == (str({"on": is_on}), is_on)
 
 
@@ -336,7 +336,7 @@ def program_beside(device, host, source):
         device.request(f"{method} {urlsplit(url).path}", json.loads(body or "null"))
         return device.status, device.reply
 
-    return Pod(f"from kube32 import Device\n{source}", k32_http_call=http_server([], respond))
+    return Pod(f"from kube32 import Device\n{source}", answer=http_server([], respond))
 
 
 @pytest.mark.parametrize("host", ["example.com", "shed.lan", "a.example.com"])
@@ -368,7 +368,7 @@ def test_a_dot_still_names_a_namespace_also_after_that_device_was_stopped():
             print(error)
         fan.set(on=True)
     """
-    pod = Pod(source, k32_http_call=http_server(calls, lambda _: replies.pop(0)))
+    pod = Pod(source, answer=http_server(calls, lambda _: replies.pop(0)))
     assert pod.log[0] == "device fan.shop: fan is not running or has no output shop"
     assert [url for method, url, *_ in calls if method == "POST"] == ["http://fan.shop.svc/"]
 

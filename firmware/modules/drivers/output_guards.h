@@ -91,8 +91,7 @@ static inline void read_guard_words(const OutputState *output, OutputName words,
     }
 }
 
-// Passes the present guards to follow_guards. Returns what it has found of the other members. A node without
-// the variable also lacks k32_interlock.
+// Passes the present guards to follow_guards. Returns what it has found of the other members.
 DECISION uint32_t read_guards(OutputState *output) {
     static const char variable_name[] = "DEVICE_GUARDS";
     OutputGuards guards = {0};

@@ -6,6 +6,7 @@
 #include "output_guards.h"
 #include "output_members.h"
 
+// Stored modules of the rules read it, so it never changes.
 #define OUTPUT_PROTOCOL 3
 enum { FAILURE_RETRY_MS = 1000 };
 // Between reads of the guards, and the same for a member of an interlock that another may be waiting for.

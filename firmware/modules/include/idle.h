@@ -4,7 +4,8 @@
 
 #include "runtime/k32_app_abi.h"
 
-// It asks each time, because the pod may have migrated to a node of an earlier release.
+// False on a node with KUBE32_EVERY_TICK. It is also false on a node that lacks k32_idle_until, where a
+// built-in driver must still run, because a Device's pod is replaced on a node of any release.
 __attribute__((noinline, unused)) static int skips_ticks(void) {
     static const char name[] = "K32_IDLE_TICKS";
     return k32_env_get(name, sizeof name - 1, 0, 0) > 0;

@@ -82,7 +82,7 @@ NOINLINE static void put_rule_member(uint32_t rule) {
     put("\"");
 }
 
-// An older driver would refuse this member, and the next.
+// A driver that reports no `serial` may refuse this member, and the next.
 NOINLINE static void put_file_member(uint32_t device) {
     if (!devices[device].has_serial)
         return;

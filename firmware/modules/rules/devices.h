@@ -140,7 +140,7 @@ static void follow_outside_change(uint32_t device, int has_restarted, int is_new
         last->mode = LEAVE;
 }
 
-// For a driver of protocol 3. Returns whether somebody else has sent an explicit "off".
+// For a driver that reports `serial`. Returns whether somebody else has sent an explicit "off".
 NOINLINE static int follow_serial(uint32_t device, int has_restarted) {
     Observed *seen = &devices[device];
     const int32_t serial = number_in(&report, FLASH("serial"));
@@ -188,7 +188,6 @@ static void observe_output(uint32_t device, int64_t uptime_ms, int has_restarted
     seen->is_on = is_on;
     seen->brightness = brightness;
     seen->has_control = manual_at_ms >= 0;
-    seen->names_manual = has_member(FLASH("protocol"));
     const int64_t fade_end_ms = number_in(&report, FLASH("fade_end_at"));
     seen->can_fade = fade_end_ms >= 0;
     seen->is_fading_out = fade_end_ms > 0 && !is_on;

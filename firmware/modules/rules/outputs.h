@@ -40,7 +40,7 @@ NOINLINE static int32_t send(uint32_t device, uint32_t mode, Command command, ui
     const uint32_t keeper = is_on && seen->has_control ? decisions[device].keeper : 0;
     const int is_manual =
         command.rule && command.rule == requests[device].manual_rule && !keeper && !sent[device].is_firm;
-    const int is_named_manual = is_manual && is_on && limit_ms && seen->names_manual;
+    const int is_named_manual = is_manual && is_on && limit_ms && seen->has_serial;
     const int is_explicit = !is_on && requests[device].is_explicit;
     const uint32_t brightness = is_on && !(percent_of(command) & ON_SETS_SPEED) ? percent_of(command) : 0;
     const char *const fade_s = fade_of(device, command);

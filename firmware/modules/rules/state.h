@@ -40,11 +40,12 @@ typedef struct {
     // commands from those of rules.
     uint8_t has_events : 1, has_uptime : 1, has_presses : 1, is_large : 1, has_control : 1;
     uint8_t is_on : 1, is_manual : 1, is_blocked : 1;
-    // `names_manual`: the driver takes `set_manually`. `is_fading_out`: it counts as off, and is still lit.
-    uint8_t names_manual : 1, can_fade : 1, is_fading_out : 1;
+    // `is_fading_out`: it counts as off, and is still lit.
+    uint8_t can_fade : 1, is_fading_out : 1;
     // A `manual` rule has sent a command since the last read.
     uint8_t has_own_stamp : 1;
-    // `has_serial`: the driver speaks protocol 3. `resumes`: a block has suspended its "on".
+    // `has_serial`: the driver reports `serial`, so it takes every command.
+    // `resumes`: a block has suspended its "on".
     uint8_t has_serial : 1, resumes : 1;
     // An output that waits for its interlock counts as on. It needs one grant, which is tried once for each
     // read.

@@ -321,12 +321,6 @@ std::string refusal(JsonView node, std::span<const Request> tenants, const Reque
             return words(text::hardware::no_family, resource);
         }
     }
-    for (const BusSettings &settings : request.settings) { // nodes got both in the same release
-        if (settings.pins[0] == BusSettings::unwired &&
-            !offers_resource(node, abi::grants[int(abi::Grant::spi)].wanted)) {
-            return words(text::hardware::no_family, std::string_view("run-time bus wiring"));
-        }
-    }
     if (!request.error.empty() || !request.needs_pins()) {
         return request.error;
     }

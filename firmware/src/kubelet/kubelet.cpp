@@ -334,10 +334,9 @@ int32_t Kubelet::State::subscribers(std::string_view space, std::string_view top
     return here;
 }
 
-// Until its route table says otherwise, the control plane delivers the event here too.
 std::string Kubelet::State::deliver_locally(const std::string &space, const std::string &topic,
                                             const std::string &payload, std::string_view only) {
-    if (!services_.table().has_local_events() || topic.starts_with(mqtt::contract::pod_prefix)) {
+    if (topic.starts_with(mqtt::contract::pod_prefix)) {
         return {};
     }
     registry_.feed(channels_, space, topic, payload);

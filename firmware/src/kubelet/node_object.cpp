@@ -249,9 +249,6 @@ void write_node(JsonText &text, const std::string &time, const client::ObjectPtr
     text.json.end_object();
     const bool had_left = before != nullptr && before->has_annotation(names::ann_left);
     text.begin("annotations");
-    text.put(names::ann_stored_programs, names::version);
-    text.put(names::ann_constant_segments, names::version);
-    text.put(names::ann_sockets, names::version);
     text.put(names::ann_storage, has_card(options) ? "true" : "false");
     put_or_remove(text, old["annotations"], names::ann_flash_storage, flash_storage_of(options));
     put_or_remove(text, old["annotations"], names::ann_hardware, layout.offer);

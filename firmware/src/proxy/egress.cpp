@@ -66,7 +66,6 @@ class Message final : public net::BodySource {
     std::string start_;
 };
 
-// A control plane of the release before ignores `head` and what follows it, and sends only the body.
 std::string gateway_path(const PodRequest &request, const Transfer &transfer, size_t start_bytes,
                          uint64_t wait_ms) {
     const uint64_t timeout_ms = transfer.wants_head ? abi::call_timeout_max_ms : wait_ms;
@@ -111,14 +110,7 @@ async::Task<int32_t> call_through_gateway(client::Api &api, const PodRequest &re
         co_return int32_t(*status);
     }
     transfer.begin(uint32_t(*status), -1);
-    int32_t result = 0;
-    if (transfer.wants_head && headers.find("content-type") != call.type) {
-        const std::string head = head_text(uint32_t(*status), {{std::string(names::header_omitted), "all"}});
-        result = co_await transfer.write(as_bytes(head));
-    }
-    if (result == 0) {
-        result = co_await pass_body(*response, transfer);
-    }
+    const int32_t result = co_await pass_body(*response, transfer);
     // Once the gateway has sent the status, it can report a timeout only by cutting the body short.
     const bool is_late = platform::monotonic_ns() / 1000000 - began_ms + clock_slack_ms >= wait_ms;
     if (result == abi::K32_ERR_IO && is_late && !transfer.wants_head) {
@@ -143,9 +135,9 @@ async::Task<int32_t> OutsideCalls::approve(const PodRequest &request, std::strin
         to = std::move(known->to);
         approved_.erase(known);
     }
-    if (answer.is_final()) { // a control plane of the release before has no such review
+    if (answer.is_final()) {
         to = {};
-        co_return answer.is(400) ? 0 : gateway_error(answer.status);
+        co_return gateway_error(answer.status);
     }
     if (answer.ok() && answer.object != nullptr) {
         const JsonView verdict = answer.object->whole();

@@ -128,7 +128,6 @@ Error RouteTable::replace(std::string text) {
     if (!(*table)["services"]) {
         return Error::of(ErrorKind::argument, text::routes::table, "it has no services");
     }
-    has_local_events_ = (*table)["localEvents"].is("true");
     has_device_routes_ = (*table)["deviceRoutes"].is("true");
     table_ = std::move(table);
     return {};

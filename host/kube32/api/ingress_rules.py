@@ -1,12 +1,10 @@
 """Who may reach a pod through a node (docs/internals/architecture.md)."""
 
-from kube32.api.call import Call
 from kube32.api.http import Request
-from kube32.api.rbac.authorizer import is_builtin
-from kube32.api.status import ApiFailure, forbidden_because
+from kube32.api.status import ApiFailure
 from kube32.contract import NAMES, resource_of, text
-from kube32.egress.policy import Destination, admits, has_unprotected_ports, is_isolated, port_number
-from kube32.model.objects import Obj, labels_of, name_of, namespace_of, node_of, spec_of, status_of
+from kube32.egress.policy import Destination, admits, is_isolated, port_number
+from kube32.model.objects import Obj, labels_of, status_of
 from kube32.net.callers import is_foreign, last_entry, operates_devices, runs_device_or_rules
 from kube32.store import Store
 
@@ -28,26 +26,6 @@ def check_forwarded(store: Store, request: Request, namespace: str, name: str, p
     is_exempt = runs_device_or_rules(labels_of(pod)) and operates_devices(labels_of(source.pod or {}))
     if not is_exempt and not admits(policies, pod, source):
         raise ApiFailure(403, text.egress.no_ingress(pod=name, source=caller or source.address))
-
-
-def check_enforceable(call: Call, old: Obj, new: Obj) -> None:
-    """Raises ApiFailure 403 if this write would leave a host port open on a node that ignores ingress rules."""
-    store, namespace = call.store, namespace_of(new)
-    kind = call.resource.kind if is_builtin(call.resource) else ""
-    if kind == "NetworkPolicy" and spec_of(old) != spec_of(new):
-        policies, pods = [new], _list(store, "Pod", namespace)
-    elif kind == "Pod" and _placement(old) != _placement(new):
-        policies, pods = _list(store, "NetworkPolicy", namespace), [new]
-    else:
-        return
-    for pod in pods:
-        if is_isolated(policies, pod) and has_unprotected_ports(pod, _get(store, "Node", "", node_of(pod))):
-            why = text.egress.old_node(pod=name_of(pod), node=node_of(pod))
-            raise forbidden_because(call.resource, name_of(new), why)
-
-
-def _placement(pod: Obj) -> tuple[object, ...]:
-    return node_of(pod), labels_of(pod)
 
 
 def _pod_source(store: Store, caller: str, port: int) -> Destination:

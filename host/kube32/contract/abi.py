@@ -30,7 +30,7 @@ class AbiFunction:
 
     `unsigned` is said of the result, for C. `waits`: a call may take long, and the node does something else meanwhile.
     `extension`: the public Kube32 does not have it. `since`: the release that added it, or "" if every node
-    in the version window has it. `announced_by`: a variable that only nodes with the function provide.
+    in the version window has it.
     """
 
     name: str
@@ -43,7 +43,6 @@ class AbiFunction:
     extension: bool
     doc: str
     since: str = ""
-    announced_by: str = ""
 
 
 @dataclass(frozen=True, slots=True)
@@ -172,7 +171,6 @@ ABI: Abi = Abi(
             f.get("extension", False),
             f["doc"],
             f.get("since", ""),
-            f.get("announced_by", ""),
         )
         for n, f in _DATA["functions"].items()
     },

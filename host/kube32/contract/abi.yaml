@@ -272,7 +272,7 @@ exports:
 # b bytes, o bytes that are written, w uint32_t, I int32_t, F and G floats that are written or read. waits: a call may take
 # long, and the node does something else meanwhile. extension: only this Kube32 has it; elsewhere a call to it traps.
 # since: the release that added it, as "MAJOR.MINOR". Give it to every new function, so that pods avoid nodes that lack it.
-# announced_by: instead of `since`, a variable that only nodes with the function provide. Callers check it first.
+# Remove it when every release in the version window has the function.
 functions:
   k32_resp_begin: {type: v(iii), group: http, params: "status:i type:s type_len:u",
     doc: "Starts the response; later calls are ignored. The content type defaults to application/json."}
@@ -516,19 +516,19 @@ functions:
     doc: "Starts TLS as a client on an outgoing TCP connection. K32_NET_VERIFY checks the server's name and certificate against the roots, in PEM or DER, or without any against the public ones and the cluster's."}
   k32_net_close: {type: i(i), extension: true, group: sockets, grant: sockets, params: "id:u",
     doc: "Frees the id. The node still sends the data that it has taken."}
-  k32_idle_until: {type: v(i), extension: true, announced_by: K32_IDLE_TICKS, group: node, params: "time_ms:u",
-    doc: "For nodes that have the variable K32_IDLE_TICKS. Skips the ticks before a time, given as the low 32 bits of k32_time_ms. The next call into the pod, or a change of its surroundings, ends that."}
-  k32_pod_serial: {type: i(ii), extension: true, announced_by: K32_IDLE_TICKS, group: call, grant: call, params: "name:s name_len:u",
-    doc: "For nodes that have the variable K32_IDLE_TICKS. Returns a number that changes with each call into a pod of this namespace, except for a GET whose handler calls k32_idle_until. It is 0 unless that pod is on this node, takes requests and is between two calls."}
-  k32_interlock: {type: i(iii), extension: true, announced_by: DEVICE_GUARDS, group: events, grant: ipc, params: "name:s name_len:u operation:u",
-    doc: "For drivers that have the variable DEVICE_GUARDS. K32_INTERLOCK_CLAIM gives an output the node's next claim number, and K32_INTERLOCK_RELEASE gives it 0. These and K32_INTERLOCK_READ return the number. K32_ERR_NOENT if no running container of the namespace has set it."}
-  k32_http_open: {type: i(iiiiiiiiiiii), extension: true, announced_by: K32_HTTP_OPEN, group: call, grant: call, params: "id:u method:s method_len:u url:s url_len:u headers:s headers_len:u roots:b roots_len:u body_bytes:i timeout_ms:u flags:u",
-    doc: "Begins a call that does not block, under an id that the pod chooses. body_bytes is -1 for a body of unknown length. timeout_ms limits each wait for the server. Only on nodes that have the variable K32_HTTP_OPEN."}
-  k32_http_send: {type: i(iii), extension: true, announced_by: K32_HTTP_OPEN, group: call, params: "id:u data:b len:u",
+  k32_idle_until: {type: v(i), extension: true, group: node, params: "time_ms:u",
+    doc: "Skips the ticks before a time, given as the low 32 bits of k32_time_ms. The next call into the pod, or a change of its surroundings, ends that."}
+  k32_pod_serial: {type: i(ii), extension: true, group: call, grant: call, params: "name:s name_len:u",
+    doc: "Returns a number that changes with each call into a pod of this namespace, except for a GET whose handler calls k32_idle_until. It is 0 unless that pod is on this node, takes requests and is between two calls."}
+  k32_interlock: {type: i(iii), extension: true, group: events, grant: ipc, params: "name:s name_len:u operation:u",
+    doc: "K32_INTERLOCK_CLAIM gives an output the node's next claim number, and K32_INTERLOCK_RELEASE gives it 0. These and K32_INTERLOCK_READ return the number. K32_ERR_NOENT if no running container of the namespace has set it."}
+  k32_http_open: {type: i(iiiiiiiiiiii), extension: true, group: call, grant: call, params: "id:u method:s method_len:u url:s url_len:u headers:s headers_len:u roots:b roots_len:u body_bytes:i timeout_ms:u flags:u",
+    doc: "Begins a call that does not block, under an id that the pod chooses. body_bytes is -1 for a body of unknown length. timeout_ms limits each wait for the server."}
+  k32_http_send: {type: i(iii), extension: true, group: call, params: "id:u data:b len:u",
     doc: "Passes a part of the request's body. Returns how many bytes the node took, or K32_ERR_AGAIN. A length of 0 ends a body of unknown length."}
-  k32_http_recv: {type: i(iiii), extension: true, announced_by: K32_HTTP_OPEN, group: call, params: "id:u out:o cap:u flags:u",
+  k32_http_recv: {type: i(iiii), extension: true, group: call, params: "id:u out:o cap:u flags:u",
     doc: "Reads the response: its status line, its headers, an empty line, and its body without chunk marks. Returns the count, 0 at the end, K32_ERR_AGAIN or the call's error."}
-  k32_http_wait: {type: v(ii), waits: true, extension: true, announced_by: K32_HTTP_OPEN, group: call, params: "id:u timeout_ms:u",
+  k32_http_wait: {type: v(ii), waits: true, extension: true, group: call, params: "id:u timeout_ms:u",
     doc: "After K32_ERR_AGAIN, blocks until the call may have advanced, for at most timeout_ms and at most 60 s."}
-  k32_http_close: {type: v(i), extension: true, announced_by: K32_HTTP_OPEN, group: call, params: "id:u",
+  k32_http_close: {type: v(i), extension: true, group: call, params: "id:u",
     doc: "Frees the id, and abandons the call if it has not ended."}

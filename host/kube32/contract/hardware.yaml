@@ -7,7 +7,7 @@ names:
   counted_pins: K32_GPIO_PINS           # variable: the pins chosen for `esp32.io/gpio: N`
   counted_channels: K32_ADC_CHANNELS    # variable: the channels chosen for `esp32.io/adc: N`
   device_wiring: DEVICE_WIRING          # variable of a Device's driver: its bus, address and pins, for messages
-  device_abi: DEVICE_ABI                # variable of a Device's driver and of a pod with a bus: `abi_level`, because calling an unknown import traps
+  device_abi: DEVICE_ABI                # variable of a Device's driver and of a pod with a bus: `abi_level`, for stored modules
   reason_safe_boot: SafeBoot
   reason_test_lease: WaitingForTestRunner
   reason_waiting: HardwareInUse
@@ -26,7 +26,7 @@ limits:
   pwm_min_hz: 10
   pwm_max_hz: 100000
   pwm_max_duty: 65535
-  abi_level: 6               # the node has the host functions of release 0.6
+  abi_level: 6               # stored modules read it, and it never changes
   timeout_poll_ms: 90        # between a board's checks for k32_gpio_timeout
   test_lease_ms: 10000       # without a renewal for this long, a board stops the pods of `kube32-cli test --port`
   test_settle_ms: 30         # for an input to follow its pull resistor, also with a capacitor of 100 nF

@@ -224,7 +224,6 @@ events:
   NodePortTaken:    {type: Warning, message: "{cause}"}
   NodePortOpen:     {message: "{cause}"}
   NoListener:       {type: Warning, message: "No node listens for Ingress requests. Start one with --ingress HOST:PORT, or use the Service's NodePort"}
-  PolicyNotEnforced: {type: Warning, message: "{cause}"}
   UnknownClass:     {type: Warning, message: "No controller serves the class \"{ingress_class}\": there is no such IngressClass. Omit ingressClassName, or set it to {known}"}
   NotServed:        {type: Warning, message: "Closed to outside requests, because a protection cannot be enforced: {cause}"}
   ClaimInUse:       {message: "The PVC will be deleted when these pods have terminated: {pods}"}

@@ -784,11 +784,6 @@ names:
   resource_sockets: kube32.io/sockets            # network sockets that a container has open at once, with its host ports
   resource_tls_sessions: kube32.io/tls-sessions
   ann_min_release: kube32.io/min-release         # of a pod: the oldest release that has its modules' imports, as MAJOR.MINOR
-  # Of a Node, each with its kubeletVersion. Only control planes and tools of 0.8.0 read them, and would otherwise give the
-  # node no Python program and no sockets. They can go when that release leaves the version window.
-  ann_stored_programs: kube32.io/stored-programs
-  ann_constant_segments: kube32.io/constant-segments
-  ann_sockets: kube32.io/sockets
   ann_python_repl: kube32.io/python-repl         # the input that kube32-cli repl last gave it
   ann_tick_interval: kube32.io/tick-interval
   ann_execution_budget: kube32.io/execution-budget
@@ -841,8 +836,8 @@ names:
   rules_spec_key: spec                           # the ConfigMap that has this hash under this key owns the pod
   rules_guards_key: guards                       # of that ConfigMap: the outputs that its rules can block, and its interlocks
   ann_guards: kube32.io/guards                   # of a driver pod: those of them that concern its Device
-  variable_idle: K32_IDLE_TICKS                  # k32_env_get finds it on a node that skips idle ticks
-  variable_http_open: K32_HTTP_OPEN              # announces k32_http_open; it is not listed in the environment
+  variable_idle: K32_IDLE_TICKS                  # k32_env_get finds it unless KUBE32_EVERY_TICK has turned skipping off
+  variable_http_open: K32_HTTP_OPEN              # stored modules read it before k32_http_open; it is not listed in the environment
   variable_guards: DEVICE_GUARDS                 # always has the present value of that annotation
   finalizer_rules: kube32.io/rules-restart       # keeps a deleted rules pod until it is replaced
   limit_prefix: "[LIMIT] "  # of a log line in which a node reports an exceeded limit
@@ -917,7 +912,7 @@ names:
   path_egress: /apis/kube32.io/v1/egress
   header_egress_cause: X-Kube32-Egress-Cause     # of an error, for the pod's log
   header_egress_result: X-Kube32-Egress-Result   # the outside host's status, or an error of the pod ABI
-  header_omitted: X-Kube32-Omitted-Headers       # in the response of a pod's call: how many did not fit, or "all"
+  header_omitted: X-Kube32-Omitted-Headers       # in the response of a pod's call: how many did not fit
   service_domains: [".svc", ".svc.cluster.local"]
   ingress_class: kube32                          # the default IngressClass and its controller
   ingress_controller: kube32.io/ingress

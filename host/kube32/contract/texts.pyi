@@ -88,7 +88,6 @@ EventName: TypeAlias = Literal[
     "NodePortTaken",
     "NodePortOpen",
     "NoListener",
-    "PolicyNotEnforced",
     "UnknownClass",
     "NotServed",
     "ClaimInUse",
@@ -438,8 +437,6 @@ class Egress:
         """a NetworkPolicy selects pod {pod}, and no ingress rule matches {source}"""
     def peer_denied(self, *, port: object) -> str:
         """[kube32] a NetworkPolicy denied a peer of port {port}"""
-    def old_node(self, *, pod: object, node: object) -> str:
-        """a NetworkPolicy cannot protect the host ports of pod {pod}, because node {node} runs a release before 0.9.0; update the node"""
     def peer_missing(self) -> str:
         """must specify a peer"""
     def peer_both(self) -> str:

@@ -29,7 +29,6 @@ from kube32.rules import Compiled, pod_name
 
 # A running driver has a new guard within about a second.
 _PROPAGATION_S = 2.0
-_FIRST_PROTOCOL_WITH_GUARDS = 3
 
 
 def _devices_in(words: Iterable[str]) -> set[str]:
@@ -56,7 +55,7 @@ async def _read(cluster: Cluster, devices: set[str]) -> list[Output]:
     """Leaves out the outputs that cannot be read, and those of drivers without guards."""
     with suppress(ApiError, OSError):
         outputs = (await rule_outputs.read(cluster, devices))[0] if devices else []
-        return [each for each in outputs if each.report.get("protocol", 0) >= _FIRST_PROTOCOL_WITH_GUARDS]
+        return [each for each in outputs if "serial" in each.report]
     return []
 
 

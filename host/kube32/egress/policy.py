@@ -6,8 +6,7 @@ from dataclasses import dataclass, field
 from ipaddress import IPv4Network, IPv6Network, ip_network
 
 from kube32.model.label_selectors import selects
-from kube32.model.objects import Obj, is_finished, labels_of, namespace_of, spec_of, status_of
-from kube32.model.sockets import all_host_ports
+from kube32.model.objects import Obj, labels_of, namespace_of, spec_of
 
 
 @dataclass(frozen=True, slots=True)
@@ -48,12 +47,6 @@ def restricts_ingress(policy: Obj) -> bool:
 def is_isolated(policies: Iterable[Obj], pod: Obj) -> bool:
     """Whether the ingress rules of any policy apply to the pod."""
     return bool(_selecting(filter(restricts_ingress, policies), pod))
-
-
-def has_unprotected_ports(pod: Obj, node: Obj) -> bool:
-    """Whether the pod has host ports on a node before 0.9.0, which ignores `ingressPolicies` in its route table."""
-    version = (status_of(node).get("nodeInfo") or {}).get("kubeletVersion") or ""
-    return bool(re.match(r"v0\.[0-8]\.", version) and all_host_ports(pod)) and not is_finished(pod)
 
 
 def port_number(pod: Obj, port: int | str) -> int:

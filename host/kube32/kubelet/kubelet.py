@@ -68,8 +68,7 @@ class Kubelet:
     These are set before `start`: `take_routes` takes the route tables for the node's listeners, `call_service` answers
     what pods ask Services, `service_links` returns the variables that name the Services of a namespace, `called_from`
     takes the address that the API server calls from. `count_held` tells how many requests of the listeners wait for
-    pods, and have waited. `has_local_events` tells whether the control plane leaves it to the node to deliver its own
-    pods' events to each other. `_gateway` approves the destinations of their sockets.
+    pods, and have waited. `_gateway` approves the destinations of their sockets.
     """
 
     def __init__(
@@ -94,7 +93,6 @@ class Kubelet:
         self.called_from: Callable[[str], None] | None = None
         self.service_links: Callable[[str], dict[str, str]] = lambda _namespace: {}
         self.count_held: Callable[[], tuple[int, int]] = lambda: (0, 0)
-        self.has_local_events: Callable[[], bool] = lambda: False
         self.lacks_broker: Callable[[], bool] = lambda: False
         self._gateway: Gateway | None = None
         self._client = client
@@ -275,15 +273,10 @@ class Kubelet:
             hardware=self._options.hardware,
             is_stopping=lambda: self.keeper.is_saving,
             saved_states=self._states,
-            deliver_locally=self._deliver_locally,
+            deliver_locally=self.registry.deliver_own,
             lacks_broker=lambda: self.lacks_broker() or not self._lease.fresh(),
             has_free_slot=lambda: sum(w.holds_slot for w in self.registry.all()) < self._options.pods,
         )
-
-    def _deliver_locally(
-        self, namespace: str, topic: str, payload: bytes, only: list[str] | None
-    ) -> list[str] | None:
-        return self.registry.deliver_own(namespace, topic, payload, only) if self.has_local_events() else None
 
     async def _collect_states(self) -> None:
         await self.ready.wait()

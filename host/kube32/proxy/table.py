@@ -82,8 +82,6 @@ class RouteTable:
     rules: tuple[PathRule, ...] = ()
     # The namespaces that have a NetworkPolicy for egress.
     restricted: tuple[str, ...] = ()
-    # Whether the control plane skips the subscribers that a node has served itself.
-    local_events: bool = False
     # The namespace and the pod selector of each such policy. A stored table may lack them.
     policies: tuple[tuple[str, Obj], ...] = ()
     # Whether each Device has a route. A stored table may list only Services.
@@ -127,7 +125,6 @@ def parse(data: bytes) -> RouteTable:
             tuple(p for s in services for p in _ports(s)),
             tuple(r for i in ingresses for r in _rules(i)),
             tuple(map(_text, found.get("restricted", ()))),
-            found.get("localEvents") is True,
             tuple((_text(each["namespace"]), {**each["podSelector"]}) for each in found.get("policies", ())),
             found.get("deviceRoutes") is True,
             tuple(map(_ingress_policy, found.get("ingressPolicies", ()))),

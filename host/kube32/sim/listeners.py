@@ -96,7 +96,6 @@ def make_listeners(
     room = listeners.forwarder.room
     kubelet.take_routes = listeners.replace
     kubelet.registry.show = listeners.viewers.send
-    kubelet.has_local_events = lambda: listeners.table.local_events
     kubelet.lacks_broker = lambda: listeners.table.lacks_broker
     kubelet.count_held = lambda: (room.waiting, room.total)
     dialer = Dialer(options.egress_allow, options.egress_roots, is_board=is_board(limits))

@@ -6,9 +6,7 @@ from dataclasses import replace
 import pytest
 import wasmtime
 
-from kube32 import __version__
 from kube32.contract import ABI, NAMES
-from kube32.model.releases import release_of
 
 pytestmark = pytest.mark.tier("medium")
 
@@ -45,10 +43,3 @@ async def test_a_pod_gets_the_release_of_its_newest_import(api, monkeypatch, is_
         PODS, pod(imports * is_imported, **({NAMES.ann_min_release: given} if given else {}))
     )
     assert created["metadata"]["annotations"].get(NAMES.ann_min_release) == expected
-
-
-def test_a_new_host_function_names_its_release():
-    """Without `since`, its pods would go to nodes of the previous release and trap there."""
-    assert sum(not (each.since or each.announced_by) for each in ABI.functions.values()) == 121
-    dated = [release_of(function.since) for function in ABI.functions.values() if function.since]
-    assert all(release and release <= release_of(__version__) for release in dated)

@@ -10,7 +10,7 @@ import pytest
 import wasmtime
 from tests.unit.hardware import decision_cases as cases
 
-from kube32.contract import ABI, NAMES, paths
+from kube32.contract import NAMES, paths
 from kube32.contract.outputs import MOST_GUARD_BYTES, MOST_GUARD_FILES, REASONS
 from kube32.sdk.compilers import c_compiler
 
@@ -77,4 +77,3 @@ def test_the_drivers_have_the_values_of_the_contract():
     assert f"MOST_GUARD_FILES = {MOST_GUARD_FILES}," in source("output_decision.h")
     assert f"MOST_GUARD_BYTES = {MOST_GUARD_BYTES}," in source("output_guards.h")
     assert f'"{NAMES.variable_guards}"' in source("output_guards.h")
-    assert ABI.functions["k32_interlock"].announced_by == NAMES.variable_guards

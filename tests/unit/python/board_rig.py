@@ -75,7 +75,7 @@ class BoardPod(Pod):
             each["name"]: each.get("value", "")
             for each in self.manifest["spec"]["containers"][0].get("env", ())
         }
-        variables |= {"DEVICE_ABI": "5"} | dict(env)
+        variables |= dict(env)
         for name, function in ABI.functions.items():
             if function.group == "device":
                 setattr(self, name, partial(self._call_board, function))

@@ -1,35 +1,23 @@
 """Fake host functions for a pod's HTTP calls."""
 
-import struct
 from dataclasses import dataclass, field
-
-from kube32.contract import NAMES
 
 AGAIN, MFILE, RESET = -11, -24, -104
 STREAM, MAY_WAIT, UNVERIFIED, OUTSIDE = 1, 2, 4, 8
 
 
 def http_server(calls, respond):
-    """A k32_http_call. A Pod that gets it also serves k32_http_open with `respond`, which gives a status and a body."""
+    """Returns an `answer` that records each call. `respond` takes the call, and returns a status and a body."""
 
     def serve(*call):
         calls.append(call)
         return respond(call)
 
-    def call(pod, method, ml, url, ul, headers, hl, body, bl, out, capacity, length, timeout_ms):
-        status, data = serve(
-            pod.text(method, ml), pod.text(url, ul), pod.text(headers, hl), pod.text(body, bl)
-        )
-        pod.write(out, data[:capacity])
-        pod.write(length, struct.pack("<I", min(len(data), capacity)))
-        return -7 if len(data) > capacity else status
-
     def answer(exchange):
         status, data = serve(exchange.method, exchange.url, exchange.headers, exchange.body.decode())
         return [status] if status < 0 else [b"HTTP/1.1 %d OK\r\n\r\n" % status + data, b""]
 
-    call.answer = answer
-    return call
+    return answer
 
 
 @dataclass
@@ -51,7 +39,7 @@ class Exchange:
 
 
 class OpenCalls:
-    """For a class with `read`, `write` and `now_ms`. Without `answer`, it is a node that lacks k32_http_open."""
+    """For a class with `read`, `write` and `now_ms`."""
 
     answer = None
     """Takes an Exchange whose body has been sent, and returns the start of its `incoming`."""
@@ -60,9 +48,6 @@ class OpenCalls:
     def exchanges(self):
         """By id, also the closed ones."""
         return vars(self).setdefault("_exchanges", {})
-
-    def announces(self, name):
-        return name == NAMES.variable_http_open and self.answer is not None
 
     def k32_http_open(self, id_, method, ml, url, ul, headers, hl, roots, rl, *numbers):
         if sum(not each.is_closed for each in self.exchanges.values()) == 6:

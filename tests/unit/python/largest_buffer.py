@@ -82,7 +82,7 @@ class _Board(App, SocketPod):
     def k32_i2c_transfer(self, *_):
         return 0
 
-    answer = staticmethod(http_server([], lambda call: (200, b"done")).answer)
+    answer = staticmethod(http_server([], lambda call: (200, b"done")))
     esp32_gpio_set_mode = esp32_gpio_read = k32_i2c_transfer
 
 
@@ -122,7 +122,7 @@ def largest_buffer(name, folder):
             code=code,
             memory=LIMIT,
             greeting=[b"done\n"],
-            env=env | {"BUFFER": str(size), "DEVICE_ABI": "5"},
+            env=env | {"BUFFER": str(size)},
         )
         works = _works(name, app)
         assert works or size, app.log

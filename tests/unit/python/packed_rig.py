@@ -13,7 +13,7 @@ def start(wanted, **options):
             self.files["/python/code"] = programs.program_of(wanted.program.main).encode()
             return super().call(*arguments)
 
-    return Packed("", env={"DEVICE_ABI": "5"}, **{"memory": 128 << 10} | options).run(300)
+    return Packed("", **{"memory": 128 << 10} | options).run(300)
 
 
 def pod_text(wanted):

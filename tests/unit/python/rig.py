@@ -69,7 +69,7 @@ class Pod(OpenCalls):
         self.files = {"/python/code": code or packed(sources, flags, is_indented), "/python/repl": b""}
         self.log, self.published, self.open = [], [], {}
         self.now_ms, self.exit_code, self.state = 0, None, None
-        self.answer = answer or getattr(functions.get("k32_http_call"), "answer", self.answer)
+        self.answer = answer or self.answer
         own = {name: getattr(self, name) for name in dir(self) if name.startswith(("k32_", "esp32_"))}
         bound = {
             name: lambda *arguments, f=function: f(self, *arguments) for name, function in functions.items()
@@ -147,8 +147,6 @@ class Pod(OpenCalls):
         return 0
 
     def k32_env_get(self, key, length, out, capacity):
-        if self.announces(self.text(key, length)):
-            return 1
         if (value := self.env.get(self.text(key, length))) is None:
             return -1
         self.write(out, value.encode()[:capacity])

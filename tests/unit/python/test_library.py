@@ -121,7 +121,7 @@ def test_state_is_saved_later_at_the_write_limit():
 
 def test_max_bytes_takes_no_memory_for_a_short_response():
     source = f"import requests\nprint(requests.get('http://a/', max_bytes={1 << 24}).text)"
-    assert Pod(source, k32_http_call=http_server([], lambda _: (200, b"42"))).log == ["42"]
+    assert Pod(source, answer=http_server([], lambda _: (200, b"42"))).log == ["42"]
 
 
 def test_http_calls_and_their_errors():
@@ -135,9 +135,7 @@ def test_http_calls_and_their_errors():
             except (OSError, ValueError) as error:
                 print(error)
     """
-    pod = Pod(
-        source, k32_http_call=http_server(calls, lambda call: (200 if call[0] == "POST" else -129, b"42"))
-    )
+    pod = Pod(source, answer=http_server(calls, lambda call: (200 if call[0] == "POST" else -129, b"42")))
     assert pod.log[:2] == ["42", "a header must be one line"] and "certificate is not trusted" in pod.log[2]
     assert sorted(calls[0][2].split("\r\n")) == [
         "",
@@ -299,7 +297,7 @@ def test_what_is_missing_says_so(call, error):
 def test_the_phone_page_needs_its_password():
     calls = []
     lamp = http_server(calls, lambda _: (200, b'{"ok":true,"readings":{"on":true}}'))
-    pod = Pod((ROOT / "examples/python/phone-page/main.py").read_text(), k32_http_call=lamp)
+    pod = Pod((ROOT / "examples/python/phone-page/main.py").read_text(), answer=lamp)
     password = f"password={pod.log[0].split()[-1]}".encode()
     assert [pod.request("POST /login", body)[0] for body in (b"password=", password)] == [401, 429]
     assert (pod.request("POST /", b"", "Cookie: session=")[0], calls) == (401, [])

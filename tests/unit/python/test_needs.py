@@ -3,8 +3,6 @@
 import pytest
 from tests.unit.python.board_rig import planned
 
-from kube32.model.hardware.allocation import refusal
-from kube32.model.hardware.requests import request_of
 from kube32.project.python import wiring
 from kube32.python.source.settings import Settings
 
@@ -91,12 +89,6 @@ def test_no_pin_is_requested_twice():
     assert plan("I2C(0, 4, 5)", "gpio-4")[0] == "gpio-4 gpio-5 i2c-bus-0 hz=400000,wired=0"
     own = {"kube32.io/i2c-bus-0": "sda=5, scl=6, hz=1000"}
     assert plan("I2C(0, 4, 5)", "", own)[0] == "gpio-4 i2c-bus-0 sda=5, scl=6, hz=1000"
-
-
-def test_a_node_without_bus_wiring_is_refused_a_bus_without_pins():
-    request = request_of(planned(HEAD + "SoftI2C(4, 5), SoftI2C(6, 7)")[0])
-    assert "the node lacks run-time bus wiring" in refusal({}, [], request)
-    assert refusal({"status": {"capacity": {"esp32.io/spi": "1"}}}, [], request) == ""
 
 
 def test_topics_are_found_by_their_parameter():

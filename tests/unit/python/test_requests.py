@@ -4,7 +4,7 @@ import textwrap
 from urllib.parse import urldefrag, urljoin
 
 import pytest
-from tests.unit.python.http_rig import MAY_WAIT, OUTSIDE, STREAM, UNVERIFIED, http_server
+from tests.unit.python.http_rig import MAY_WAIT, OUTSIDE, STREAM, UNVERIFIED
 from tests.unit.python.packed_rig import pod_text, start
 from tests.unit.python.project_rig import project
 from tests.unit.python.rig import Pod
@@ -256,31 +256,6 @@ def test_tasks_run_while_the_thread_waits(read):
     pod = start(read(main), answer=lambda _: []).run(1000)
     next(iter(pod.exchanges.values())).incoming += [OK + b"late", b""]
     assert pod.run(100).log == ["counted", "late"]
-
-
-def test_a_node_of_the_release_before_gives_the_status_and_the_body_and_names_what_it_lacks():
-    source = """
-response = requests.post("http://a/200", data="21")
-print(response.text, response.headers)
-for url in ("302", "large", "k" * 600):
-    attempt(lambda: requests.get("http://a/" + url))
-"""
-    responses = {"200": (200, b"fine"), "302": (302, b""), "large": (200, bytes(20000))}
-    server = http_server(calls := [], lambda call: responses[call[1][9:]])
-    log = Pod(ATTEMPT + source, is_indented=False, k32_http_call=lambda *arguments: server(*arguments)).log
-    assert (calls[0], log[0]) == (
-        ("POST", "http://a/200", "", "21"),
-        "fine {'X-Kube32-Omitted-Headers': 'all'}",
-    )
-    assert [line.startswith("OSError 95") and "update the node" in line for line in log[1:]] == [True] * 3
-
-
-def test_a_stream_fails_without_a_trap_after_a_migration_to_such_a_node():
-    source = "raw = requests.get('http://a/', stream=True).raw\nattempt(raw.read)\nraw.close()"
-    pod = Pod(ATTEMPT + source, is_indented=False, answer=lambda _: [OK])
-    pod.answer = None
-    assert pod.run(300).log == ["OSError 104 the response is closed, or the pod has migrated"]
-    assert not next(iter(pod.exchanges.values())).is_closed
 
 
 @pytest.mark.parametrize("length", [b"", b"Content-Length: 16384\r\n"])

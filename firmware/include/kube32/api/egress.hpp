@@ -25,18 +25,13 @@ int64_t port_number(const Value &pod, const Value &port);
 bool allows(const Cluster &cluster, const Value &caller, const Destination &to);
 // The same for requests to `pod`. `from.port` is that of `pod`.
 bool admits(const Cluster &cluster, const Value &pod, const Destination &from);
-// Whether the ingress rules of this policy, or of any, apply to the pod.
-bool isolates(const Value &policy, const Value &pod);
+// Whether the ingress rules of any policy apply to the pod.
 bool is_isolated(const Cluster &cluster, const Value &pod);
 
 // --- ingress_rules.cpp ---
 
 // 403 unless the pod takes the request that a node forwards in this call.
 Failure check_forwarded(const Call &call, std::string_view name, const Value &port);
-// Why the pod's node cannot apply ingress rules to its host ports; empty if it can, or if there are none.
-std::string why_unenforceable(const Cluster &cluster, const Value &pod);
-// 403 if this write of a Pod or NetworkPolicy would leave such ports open.
-Failure check_enforceable(const Call &call, const Value &old, const Value &object);
 
 // Serves POST /apis/kube32.io/v1/egress. The arrays tell where the API is served, which no socket may reach.
 void install_gateway(Cluster &cluster, const Value &api_hosts, const Value &api_ports);

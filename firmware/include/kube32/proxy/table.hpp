@@ -57,8 +57,6 @@ class RouteTable {
     // Whether ingress rules let a peer reach a host port of the pod. `port` is the container's, and `address`
     // is in network byte order. False before the first table.
     bool admits(const client::Object &pod, uint16_t port, bool is_udp, uint32_t address) const;
-    // Whether the control plane skips the subscribers that a node has served itself.
-    bool has_local_events() const { return has_local_events_; }
     // Whether the cluster is known to have no MQTT broker.
     bool lacks_broker() const { return table_ != nullptr && (*table_)["noBroker"].is("true"); }
     // The Ingresses that are ours, with their rules.
@@ -69,7 +67,6 @@ class RouteTable {
   private:
     template <class Fits> std::optional<ServicePort> first(Fits fits) const;
     client::ObjectPtr table_;
-    bool has_local_events_ = false;
     bool has_device_routes_ = false;
 };
 

@@ -40,7 +40,7 @@ def take_pin(number: int, denial: OSError) -> bool:
     if f"pin={number}" in _k32.getenv("WIRING_RMT_TX", "").split(","):
         return False
     try:
-        if denial.errno == 1 and int(_k32.getenv("DEVICE_ABI", "0")) >= 5:
+        if denial.errno == 1:
             return _k32.bus_release(number) == 0
     except OSError:
         pass

@@ -13,11 +13,7 @@ _K32_HTTP_STREAM = const(1)
 _K32_HTTP_MAY_WAIT = const(2)
 _EAGAIN = const(11)
 _EMFILE = const(24)
-_ECONNRESET = const(104)
 _USES_THREAD = const(0)
-
-if not _k32.getenv("K32_HTTP_OPEN"):
-    import _whole_call  # noqa: F401 (an import takes a file handle, and later none may be free)
 
 
 def _checked(value: int) -> int:
@@ -73,9 +69,5 @@ def begin(method: str, url: str, headers: str, data: bytes, size: int, timeout: 
         value = call.run(_HTTP_OPEN, *args)
     if value < 0:
         call.close()
-    if value == -_ECONNRESET:  # the node lacks the function
-        from _whole_call import WholeCall
-
-        return WholeCall(*args)
     _checked(value)
     return call

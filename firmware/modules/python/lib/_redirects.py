@@ -59,7 +59,7 @@ def follow(
 ) -> tuple[str, str, dict, object, int]:
     """The first five arguments for the next request. No server may send a call to another host of the cluster."""
     if location is None:
-        raise OSError(95, "the redirect's Location was omitted: update the node and the control plane")
+        raise OSError(95, "the redirect's Location is missing, because the response's head is too large")
     target = _joined(url, location)
     before, after = _origin(url), _origin(target)
     dropped = ("host",)

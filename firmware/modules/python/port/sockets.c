@@ -23,11 +23,6 @@ bool uses_sockets(void) {
     return first_guard != 0;
 }
 
-// A pod may have migrated to a node that lacks the functions.
-static __attribute__((noinline)) bool has_open_calls(void) {
-    return k32_env_get(VARIABLE_HTTP_OPEN, sizeof VARIABLE_HTTP_OPEN - 1, NULL, 0) >= 0;
-}
-
 // Those that have been collected, that of the call `id`, or all. A freed guard is still intact, because
 // nothing has been allocated since the collection.
 static __attribute__((noinline)) void close_guarded(bool is_heap_gone, int32_t id) {
@@ -37,7 +32,7 @@ static __attribute__((noinline)) void close_guarded(bool is_heap_gone, int32_t i
         if (is_heap_gone || guard->id == id || !gc_nbytes(guard)) {
             if (guard->id > 0) {
                 k32_net_close(guard->id);
-            } else if (guard->id && has_open_calls()) {
+            } else if (guard->id) {
                 k32_http_close(guard->id);
             }
             *link = guard->next;
@@ -64,8 +59,6 @@ static int32_t perform_call(uint32_t operation, const uintptr_t *a) {
     int32_t result = K32_ERR_CONNRESET;
     if (operation == HTTP_CLOSE) {
         close_guarded(false, a[0]);
-    } else if (!has_open_calls()) {
-        return result;
     } else if (operation == HTTP_OPEN) {
         // A freeze waits for the route, which may need this call.
         const uint32_t flags = is_route_waiting ? a[11] & ~K32_HTTP_MAY_WAIT : a[11];

@@ -2,6 +2,8 @@
 // revision, so its workload rolls once. What cannot be written stays as it is until the next start.
 #include "kube32/api/data/module_store.hpp"
 
+#include "../kinds/kinds.hpp"
+
 #include "kube32/formats/base64.hpp"
 #include "kube32/formats/sha256.hpp"
 #include "kube32/formats/strings.hpp"
@@ -61,6 +63,9 @@ void ModuleStore::migrate() {
                 }
             } else {
                 is_whole = rename_annotations(kind == Kind::Pod ? object : object.edit_at("spec.template"));
+            }
+            if (kind == Kind::Pod) {
+                default_admitted(object.edit("spec"));
             }
             for (Value &revision : object.edit_each("status.history")) {
                 if (revision.has("template")) {

@@ -1,7 +1,6 @@
 // Who may reach a pod through a node, as in api/ingress_rules.py.
 #include "kube32/api/egress.hpp"
 
-#include "kube32/api/formats/sockets.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/messages_egress.hpp"
 #include "kube32/generated/names.hpp"
@@ -18,12 +17,6 @@ bool runs_device_or_rules(const Value &pod) {
 // The node appends the last entry itself, so neither a pod nor a client can choose it.
 std::string_view last_entry(const Call &call, std::string_view header) {
     return stripped(after_last(call.exchange->request.headers.find(header).value_or(""), ','));
-}
-
-// A node before 0.9.0 ignores `ingressPolicies` in its route table.
-bool ignores_ingress_rules(const Value &node) {
-    const std::string_view version = node.str("status.nodeInfo.kubeletVersion");
-    return version.starts_with("v0.") && version.size() > 4 && version[3] < '9' && version[4] == '.';
 }
 
 } // namespace
@@ -54,30 +47,6 @@ Failure check_forwarded(const Call &call, std::string_view name, const Value &po
         return {};
     }
     return {403, say(text::egress::no_ingress, name, caller.empty() ? from.address : caller)};
-}
-
-std::string why_unenforceable(const Cluster &cluster, const Value &pod) {
-    if (is_finished(pod) || !sockets::all_host_ports(pod) ||
-        !ignores_ingress_rules(cluster.get(Kind::Node, node_of(pod)))) {
-        return {};
-    }
-    return say(text::egress::old_node, name_of(pod), node_of(pod));
-}
-
-Failure check_enforceable(const Call &call, const Value &old, const Value &object) {
-    std::string why;
-    if (call.resource->id == Kind::NetworkPolicy && old["spec"] != object["spec"]) {
-        for (const Value &pod : call.cluster.list(Kind::Pod, namespace_of(object))) {
-            if (why.empty() && isolates(object, pod)) {
-                why = why_unenforceable(call.cluster, pod);
-            }
-        }
-    } else if (call.resource->id == Kind::Pod &&
-               (node_of(old) != node_of(object) || labels_of(old) != labels_of(object)) &&
-               is_isolated(call.cluster, object)) {
-        why = why_unenforceable(call.cluster, object);
-    }
-    return why.empty() ? Failure() : forbidden_because(*call.resource, name_of(object), why);
 }
 
 } // namespace kube32::api::egress

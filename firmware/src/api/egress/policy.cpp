@@ -114,13 +114,9 @@ bool admits(const Cluster &cluster, const Value &pod, const Destination &from) {
     return permits(cluster, pod, from, true);
 }
 
-bool isolates(const Value &policy, const Value &pod) {
-    return applies(policy, pod, true);
-}
-
 bool is_isolated(const Cluster &cluster, const Value &pod) {
     for (const Value &policy : cluster.list(Kind::NetworkPolicy, namespace_of(pod))) {
-        if (isolates(policy, pod)) {
+        if (applies(policy, pod, true)) {
             return true;
         }
     }

@@ -54,7 +54,6 @@ Value each_without(const Value &list, WordList keys) {
 Value immutable_part(const Value &spec) {
     Value part =
         without(spec, "activeDeadlineSeconds tolerations terminationGracePeriodSeconds schedulingGates");
-    default_admitted(part); // pods that an earlier release stored may lack these
     for (const char *list : {"initContainers", "containers"}) {
         part.set(list, each_without(spec[list], "image"));
     }

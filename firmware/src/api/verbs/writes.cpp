@@ -5,7 +5,6 @@
 #include "../heap_margin.hpp"
 
 #include "kube32/api/admission/metadata.hpp"
-#include "kube32/api/egress.hpp"
 #include "kube32/api/kinds/strategy.hpp"
 #include "kube32/api/rbac.hpp"
 #include "kube32/generated/limits.hpp"
@@ -54,7 +53,6 @@ Failure check_size(const Call &call, std::string_view name, size_t bytes) {
 }
 
 Failure put(Call &call, const Value &current, Value &object) {
-    K32_TRY(egress::check_enforceable(call, current, object));
     Cluster &cluster = call.cluster;
     const Resource &resource = *call.resource;
     const std::string key = resource.key(namespace_of(object), name_of(object));

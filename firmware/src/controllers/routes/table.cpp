@@ -83,9 +83,9 @@ class RouteWriter {
     RouteWriter(Cluster &cluster, std::string &text, bool is_closed)
         : cluster_(cluster), text_(text), is_closed_(is_closed) {}
 
-    // Returns whether there are policies of this type. They may take a quarter of the table. One that does
+    // The policies of one type may take a quarter of the table. One that does
     // not fit is reduced to a row that selects its whole namespace and admits nothing.
-    bool write_policies(std::string_view type) {
+    void write_policies(std::string_view type) {
         const bool is_ingress = type == "Ingress";
         const size_t limit = limits::routes_bytes / 4;
         size_t used = 0;
@@ -113,7 +113,6 @@ class RouteWriter {
             }
         }
         text_ += has_any ? "]," : "";
-        return has_any;
     }
 
     // By namespace and name, which is not quite the order of keys.
@@ -266,20 +265,6 @@ class RouteWriter {
     bool is_full_ = false;
 };
 
-// On a node that cannot apply ingress rules to host ports, only the end of a selected pod closes them. A pod
-// without a controller stays, because nothing would recreate it.
-void stop_unprotected_pods(Cluster &cluster) {
-    for (const Value &pod : cluster.list(Kind::Pod)) {
-        const std::string why = egress::why_unenforceable(cluster, pod);
-        if (!why.empty() && egress::is_isolated(cluster, pod)) {
-            cluster.event(pod, names::event_component_routes, events::PolicyNotEnforced, why);
-            if (controller_of(pod) && !is_deleting(pod)) {
-                (void)cluster.remove(pod); // the next table tries again
-            }
-        }
-    }
-}
-
 } // namespace
 
 const Value &ingress_class_of(const Value &ingress) {
@@ -300,13 +285,12 @@ Failure make_route_table(Cluster &cluster, std::string &into, bool is_closed) {
     if (is_closed) {
         into += "\"closed\":true,\"ingresses\":[],";
     } else {
-        if (writer.write_policies("Ingress")) {
-            stop_unprotected_pods(cluster);
-        }
+        writer.write_policies("Ingress");
         into += "\"ingresses\":[";
         writer.write_all(Kind::Ingress);
         into += "],";
     }
+    // Only nodes of 0.9.0 read `localEvents`.
     into += cluster.has_broker ? "\"localEvents\":true," : "\"localEvents\":true,\"noBroker\":true,";
     if (!is_closed) {
         writer.write_policies("Egress");

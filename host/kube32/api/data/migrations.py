@@ -13,10 +13,11 @@ from functools import partial
 from kube32.api.admission.modules import template_of
 from kube32.api.admission.revisions import WORKLOADS
 from kube32.api.data.module_store import ModuleStore, newest
+from kube32.api.kinds.pods import default_admitted
 from kube32.contract import NAMES, resource_of
 from kube32.contract.devices import BUILT_IN_DIGITS, UNLABELED_DIGESTS
 from kube32.model.migrations import OLD_ANNOTATIONS, current_annotations
-from kube32.model.objects import Obj, labels_of, metadata_of, name_of, status_of
+from kube32.model.objects import Obj, labels_of, metadata_of, name_of, spec_of, status_of
 from kube32.store import Entry, Store, StoreError
 
 _LOG = logging.getLogger(__name__)
@@ -28,6 +29,9 @@ def migrate(store: Store, modules: ModuleStore) -> None:
         for entry in store.scan(resource_of(kind).prefix)[0]:
             if any(f'"{name}"'.encode() in entry.value for name in OLD_ANNOTATIONS):
                 _update(store, entry, partial(_rename_annotations, modules))
+    for entry in store.scan(resource_of("Pod").prefix)[0]:
+        if _with_defaults(entry.obj) != entry.obj:
+            _update(store, entry, _with_defaults)
     for entry in store.scan(resource_of("Module").prefix)[0]:
         if name_of(entry.obj).startswith("driver-") and (newest(entry) or "").startswith(UNLABELED_DIGESTS):
             _update(store, entry, _label_built_in)
@@ -38,6 +42,13 @@ def _update(store: Store, entry: Entry, convert: Callable[[Obj], Obj]) -> None:
         store.update(entry.key, convert)
     except (OSError, StoreError) as error:
         _LOG.warning("cannot convert %s from an earlier release: %s", entry.key, error)
+
+
+def _with_defaults(pod: Obj) -> Obj:
+    """Returns a copy with admission's defaults. Without them, every update of the pod would change its spec."""
+    spec = dict(spec_of(pod))
+    default_admitted(spec)
+    return pod | {"spec": spec}
 
 
 def _label_built_in(module: Obj) -> Obj:

@@ -360,7 +360,7 @@ def _take_up(pool: SnapshotPool, store: Store, limits: Limits, files: SnapshotFi
             path.unlink(missing_ok=True)
             continue
         try:
-            # A power cut may have taken the status, and older releases wrote no footprint.
+            # A power cut may have taken the status.
             is_measured = {"sizeBytes", "footprint"} <= (entry.obj.get("status") or {}).keys()
             facts = read_facts(path, limits, measure=not is_measured)
         except SnapshotDamaged:

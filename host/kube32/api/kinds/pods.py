@@ -37,7 +37,7 @@ def default_pod(obj: Obj, limits: Limits) -> None:
     """Sets the default values of a pod."""
     spec: Obj = obj.setdefault("spec", {})
     _default_spec(spec, limits)
-    _default_admitted(spec)
+    default_admitted(spec)
     for container in _containers_of(spec):
         _requests(container)
     _tolerations(spec, limits)
@@ -46,7 +46,7 @@ def default_pod(obj: Obj, limits: Limits) -> None:
     status["qosClass"] = qos_class(obj)
 
 
-def _default_admitted(spec: Obj) -> None:
+def default_admitted(spec: Obj) -> None:
     """Sets what Kubernetes' admission adds to a new pod. An update of the spec may not change these fields."""
     fill(spec, **DEFAULTS["pod"], serviceAccountName=spec.get("serviceAccount") or NAMES.service_account)
     spec["serviceAccount"] = spec["serviceAccountName"]
@@ -331,8 +331,6 @@ def _fixed(spec: Obj) -> Obj:
         "initContainers",
     )
     fixed = {k: v for k, v in spec.items() if k not in free}
-    # Pods that an earlier release stored may lack these defaults.
-    _default_admitted(fixed)
     for kind in ("initContainers", "containers"):
         fixed[kind] = [{k: v for k, v in c.items() if k != "image"} for c in spec.get(kind) or ()]
     return fixed

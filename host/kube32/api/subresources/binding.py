@@ -9,7 +9,6 @@ from kube32.api.admission.fields import check_fields
 from kube32.api.call import Call, answer, is_dry_run, unstored, warning_headers
 from kube32.api.cluster import Cluster
 from kube32.api.http import Request, Response
-from kube32.api.ingress_rules import check_enforceable
 from kube32.api.routes import RequestInfo
 from kube32.api.schema import bodies
 from kube32.api.status import ApiFailure, Cause, bad_request, conflict, dump, invalid, success
@@ -263,7 +262,6 @@ def _rewrite(call: Call, make: Callable[[Entry], Obj]) -> Entry:
         new = make(current)
         call.strategy.validate_create(call.resource, new)
         call.cluster.access.admit(call.user, call.info, current.obj, new)
-        check_enforceable(call, current.obj, new)
         if dry_run:
             return unstored(current.key, new, current.revision)
         try:

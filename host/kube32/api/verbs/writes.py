@@ -7,7 +7,6 @@ import orjson
 from kube32.api.admission import metadata, mistakes, no_effect, protections
 from kube32.api.apply import managed
 from kube32.api.call import Call, is_dry_run, unstored
-from kube32.api.ingress_rules import check_enforceable
 from kube32.api.kinds import (
     namespaces,
 )
@@ -126,7 +125,6 @@ def create(call: Call, obj: Obj, server_annotations: dict[str, str] | None = Non
         obj["metadata"].setdefault("annotations", {}).update(server_annotations)
     strategy.allocate(obj)
     call.cluster.access.admit(call.user, call.info, None, obj)
-    check_enforceable(call, {}, obj)
     capacity.check(call, None, obj)
     key = resource.object_key(namespace, name)
     if dry_run:
@@ -175,7 +173,6 @@ def replace(call: Call, current: Entry, new: Obj) -> Entry:
     strategy.allocate(new, old)
     metadata.count_generation(resource, old, new)
     call.cluster.access.admit(call.user, call.info, old, new)
-    check_enforceable(call, old, new)
     capacity.check(call, old, new)
     if dry_run:
         return write(

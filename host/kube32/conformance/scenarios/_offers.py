@@ -101,15 +101,8 @@ async def shared_devices(s: Session) -> None:
     await _annotate(s, b, {NAMES.ann_capabilities: "DISPLAY"})
     for name, node in (("KEYBOARD", a), ("DISPLAY", b)):
         await _place(s, name, node, container={"securityContext": {"capabilities": {"add": [name]}}})
-    status = {"allocatable": {"esp32.io/uart": "1"}}
-    await s.call("PATCH", s.path("Node", a.name, "status"), {"status": status})
-    for cause, resource, annotations in (
-        ("speaker", "hardware.kube32.io/speaker", {}),
-        ("esp32.io/spi", "esp32.io/spi", {}),
-        ("run-time bus wiring", "esp32.io/uart", {"kube32.io/uart-1": "wired=0"}),
-    ):
-        container = {"resources": {"limits": {resource: "1"}}}
-        await _place(s, resource, cause, container=container, metadata={"annotations": annotations})
+    for cause, resource in (("speaker", "hardware.kube32.io/speaker"), ("esp32.io/spi", "esp32.io/spi")):
+        await _place(s, resource, cause, container={"resources": {"limits": {resource: "1"}}})
 
 
 @with_kubelets("a", "b")

@@ -3,9 +3,8 @@
 import asyncio
 from collections.abc import Awaitable, Callable
 from functools import partial
-from typing import Any
 
-from kube32.conformance import _peers, agent, containers, listeners, outside, pods, stand_ins
+from kube32.conformance import _peers, agent, containers, listeners, outside, pods
 from kube32.conformance.agent import Agent, Errors
 from kube32.conformance.broker import _free_port
 from kube32.conformance.listeners import Listener
@@ -14,9 +13,9 @@ from kube32.conformance.scenarios import _sockets
 from kube32.conformance.scenarios._device_calls import _FOR_DEVICE, _LAMP, _create_lamp, _expose
 from kube32.conformance.scenarios.egress import _needs_this_computer
 from kube32.conformance.scenarios.ingress import _expose as _add_ingress
-from kube32.conformance.session import Session, manifest
+from kube32.conformance.session import Session
 from kube32.contract import NAMES
-from kube32.model.objects import Obj, is_deleting, node_of, uid_of
+from kube32.model.objects import Obj
 
 _ON = b'{"action":"set","on":true}'
 _RULES = {NAMES.label_rules: "home", NAMES.label_component: NAMES.component_rules}
@@ -276,54 +275,3 @@ async def host_ports(s: Session) -> None:
         await becomes(str(rule), protocols)
     await s.patch("Pod", "server", metadata={"labels": {"app": "other"}})
     await becomes("another label", both)
-
-
-@scenario("NetworkPolicy", disruptive=True)
-async def host_ports_of_older_nodes(s: Session) -> None:
-    """A node before 0.9.0 cannot filter its host ports, so no write may put one of them under a policy."""
-    (node,) = await stand_ins.stand_ins(s, "a")
-
-    async def set_version(version: str) -> None:
-        status = {"nodeInfo": {"kubeletVersion": version}, "allocatable": {NAMES.resource_sockets: "8"}}
-        await s.call("PATCH", s.path("Node", node.name, "status"), {"status": status})
-        await s.patch("Node", node.name, metadata={"annotations": {NAMES.ann_sockets: version}})
-
-    def server(app: str, port: int, **spec: Any) -> Obj:
-        container = _sockets._container(2, ports=[{"containerPort": 21, "hostPort": port}])
-        return stand_ins.template(app, container, **spec)
-
-    await set_version("v0.8.0")
-    await s.create("Pod", "open", **server("open", 2121, nodeName=node.name))
-    everything = manifest("NetworkPolicy", "all", spec={"podSelector": {}})
-    await s.compare("a policy for a bound pod", 403, "POST", s.path("NetworkPolicy"), everything)
-    await s.create("NetworkPolicy", "policy", spec=_pods(app="guarded"))
-    label = {"metadata": {"labels": {"app": "guarded"}}}
-    await s.compare("a new label", 403, "PATCH", s.path("Pod", "open"), label)
-    pinned = manifest("Pod", "pinned", **server("guarded", 2122, nodeName=node.name))
-    await s.compare("a new pod", 403, "POST", s.path("Pod"), pinned)
-    await s.create("Pod", "guarded", **server("guarded", 2123))
-    binding = {"metadata": {"name": "guarded"}, "target": {"name": node.name}}
-    await s.compare("a binding", 403, "POST", s.path("Pod", "guarded", "binding"), binding)
-    placed = {"schedulerName": "default-scheduler", "tolerations": stand_ins.tolerations(s)}
-    await s.create(
-        "Pod", "waiting", **server("guarded", 2124, **placed, nodeSelector={"conformance": s.namespace})
-    )
-    await s.wait("Pod", "waiting", "to name the policy", lambda pod: "NetworkPolicy" in str(pod["status"]))
-    await set_version("v0.9.0")
-    await s.wait("Pod", "waiting", "to be bound", node_of)
-    owner = await s.create("ConfigMap", "owner")
-    reference = {
-        "apiVersion": "v1",
-        "kind": "ConfigMap",
-        "name": "owner",
-        "uid": uid_of(owner),
-        "controller": True,
-    }
-    await s.patch("Pod", "waiting", metadata={"ownerReferences": [reference]})
-    await s.call("POST", s.path("Pod", "guarded", "binding"), binding)
-
-    await set_version("v0.8.0")
-    await _expose(s, "later", "guarded")  # the route table is built again
-    s.observe("a policy that is already stored", (await s.event("guarded", "PolicyNotEnforced"))["message"])
-    await s.wait("Pod", "waiting", "to be deleted, because it has a controller", is_deleting)
-    s.expect("a pod without a controller is deleted", is_deleting(await s.get("Pod", "guarded")), False)

@@ -18,7 +18,6 @@ other_cause:  "see the errors of k32_http_call"
 # Ingress rules.
 no_ingress:   "a NetworkPolicy selects pod {pod}, and no ingress rule matches {source}"
 peer_denied:  "[kube32] a NetworkPolicy denied a peer of port {port}"
-old_node:     "a NetworkPolicy cannot protect the host ports of pod {pod}, because node {node} runs a release before 0.9.0; update the node"
 # Validation, in kube-apiserver's words.
 peer_missing: "must specify a peer"
 peer_both:    "may not specify both ipBlock and another peer"

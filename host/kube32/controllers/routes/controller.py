@@ -3,7 +3,7 @@
 import asyncio
 import hashlib
 import logging
-from collections.abc import Awaitable, Callable, Collection, Iterable
+from collections.abc import Awaitable, Callable, Iterable
 from http import HTTPStatus
 from urllib.parse import quote
 
@@ -18,20 +18,15 @@ from kube32.contract import NAMES, EventName, EventText, Limits, resource_of, te
 from kube32.controllers.routes.held_up import HeldUp
 from kube32.controllers.routes.node_ports import NodePorts
 from kube32.controllers.routes.table import Cluster, class_of, make, make_closed, served
-from kube32.egress.policy import has_unprotected_ports, is_isolated
 from kube32.formats.times import now_rfc3339
 from kube32.model.objects import (
     Key,
     Obj,
     annotation,
     condition,
-    controller_of,
-    is_deleting,
     is_true,
-    key_of,
     labels_of,
     name_of,
-    node_of,
     status_of,
     uid_of,
 )
@@ -88,7 +83,6 @@ class RoutesController:
         self._digest = ""
         self._senders: dict[str, _Sender] = {}
         self._addresses: WorkQueue[Key] = WorkQueue()
-        self._unprotected: WorkQueue[Key] = WorkQueue()
         self._tasks = Tasks()
 
     async def run(self) -> None:
@@ -110,7 +104,6 @@ class RoutesController:
             async with asyncio.TaskGroup() as group:
                 group.create_task(self._follow())
                 group.create_task(self._addresses.run(self._tell_addresses))
-                group.create_task(self._unprotected.run(self._stop_unprotected))
                 group.create_task(self._ports.run())
         finally:
             for end in ends:
@@ -186,7 +179,7 @@ class RoutesController:
                 self._classes.items.values(),
                 self._held_up.pods,
                 self._held_up.unlisted(self._slices.items.values()),
-                self._network_policies(),
+                () if self._policies is None else self._policies.items.values(),
                 () if self._devices is None else self._devices.items.values(),
                 self._pods.items,
                 lacks_broker=not self._has_broker,
@@ -198,7 +191,6 @@ class RoutesController:
         self._digest = hashlib.sha256(table).hexdigest()
         for sender in self._senders.values():
             sender.offer(self._digest)
-        self._report_unprotected_ports()
         self._report_closed("Ingress", served(self._ingresses.items.values(), self._classes.items.values()))
         self._report_closed("Service", self._services.items.values())
 
@@ -210,35 +202,6 @@ class RoutesController:
     def _report_refusal(self, name: str) -> None:
         if node := self._nodes.get("", name):
             self._events.record(node, _NOT_ROUTED, cause=text.workloads.routes_refused(size=len(self._table)))
-
-    def _network_policies(self) -> Collection[Obj]:
-        return () if self._policies is None else self._policies.items.values()
-
-    def _report_unprotected_ports(self) -> None:
-        """The API server refuses new cases, but a policy may have been stored before it did.
-
-        Only the end of the pod closes its ports. A pod without a controller stays, because nothing would recreate it.
-        """
-        for pod in self._pods.items.values() if self._network_policies() else ():
-            if self._is_unprotected(pod):
-                cause = text.egress.old_node(pod=name_of(pod), node=node_of(pod))
-                self._events.event(pod, "PolicyNotEnforced", cause=cause)
-                if controller_of(pod) and not is_deleting(pod):
-                    self._unprotected.add(key_of(pod))
-
-    async def _stop_unprotected(self, key: Key) -> None:
-        pod = self._pods.get(*key)
-        if pod is None or not self._is_unprotected(pod):
-            return
-        try:
-            await self._client.delete("Pod", key[1], key[0], uid=uid_of(pod))
-        except ApiError as error:
-            if not error.is_outdated:
-                raise
-
-    def _is_unprotected(self, pod: Obj) -> bool:
-        node = self._nodes.get("", node_of(pod)) or {}
-        return has_unprotected_ports(pod, node) and is_isolated(self._network_policies(), pod)
 
     def _report_closed(self, kind: str, objects: Iterable[Obj]) -> None:
         for obj in objects:

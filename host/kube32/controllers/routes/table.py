@@ -63,7 +63,7 @@ def make(cluster: Cluster) -> bytes:
     routes = [*device_routes(cluster.devices, cluster.pods_by_key, known, rows), *rows.values()]
     found: Obj = {
         "deviceRoutes": True,
-        "localEvents": True,
+        "localEvents": True,  # only nodes of 0.9.0 read it
         "services": routes,
         "ingresses": [_ingress(each, known) for each in served(cluster.ingresses, cluster.classes)],
     }

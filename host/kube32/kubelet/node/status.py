@@ -9,7 +9,6 @@ from dataclasses import dataclass, field, replace
 from http import HTTPStatus
 from pathlib import Path
 
-from kube32 import __version__
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.tasks import Backoff
 from kube32.contract import ABI, NAMES, Limits, hardware, text
@@ -257,9 +256,6 @@ class NodeStatus:
         found = {NAMES.ann_interp_mops: f"{self._interp_mops:.1f}", **self._options.annotations}
         if self._options.capabilities:
             found[NAMES.ann_capabilities] = ",".join(self._options.capabilities)
-        found[NAMES.ann_stored_programs] = f"v{__version__}"
-        found[NAMES.ann_constant_segments] = f"v{__version__}"
-        found[NAMES.ann_sockets] = f"v{__version__}"
         found[NAMES.ann_storage] = "true" if self._options.storage is not None else "false"
         return found
 

@@ -30,7 +30,7 @@ _NO_ROOM = ABI.errors["K32_ERR_AGAIN"]
 _INVALID = ABI.errors["K32_ERR_INVAL"]
 _KEPT_OR_NUMBER = re.compile(rb'("[^"]*presses"[^"]*|"(?:\\.|[^"\\])*")|[-+.0-9eE]+')
 
-DeliverLocally = Callable[[str, str, bytes, list[str] | None], list[str] | None]
+DeliverLocally = Callable[[str, str, bytes, list[str] | None], list[str]]
 """Takes namespace, topic, payload and the only pods that may get it. Returns the subscribers on this node, or None if
 the control plane delivers to them.
 """

@@ -135,11 +135,6 @@ def refusal(node: Obj, tenants: Iterable[Request], request: Request) -> str:
     for name in FAMILIES:
         if name in request.families and not offered.get(resource := ABI.grants[name].resources[0]):
             return text.hardware.no_family(resource=resource)
-    # Nodes got both in the same release.
-    if any(each.get("wired") == 0 for each in request.settings.values()) and not offered.get(
-        ABI.grants["spi"].resources[0]
-    ):
-        return text.hardware.no_family(resource="run-time bus wiring")
     if request.error or not request.needs_pins:
         return request.error
     offer = offer_of(node)

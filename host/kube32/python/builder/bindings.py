@@ -7,7 +7,7 @@ from kube32.contract.hardware import HARDWARE_LIMITS
 # The port wraps a few others itself.
 _FUNCTIONS = (
     "k32_resp_begin", "k32_resp_header", "k32_resp_write", "k32_resp_asset", "k32_state_save",
-    "k32_state_load", "k32_http_call", "k32_publish", "k32_fs_list", "k32_fs_remove", "k32_display_text",
+    "k32_state_load", "k32_publish", "k32_fs_list", "k32_fs_remove", "k32_display_text",
     "k32_display_rect", "k32_display_blit", "k32_display_info", "k32_key_event", "k32_tone", "k32_led_set",
     "esp32_gpio_set_mode", "esp32_gpio_write", "esp32_gpio_read", "k32_gpio_timeout", "k32_pwm_set",
     "esp32_adc_read", "k32_adc_millivolts", "esp32_i2c_write", "esp32_i2c_read", "k32_i2c_transfer",
@@ -25,7 +25,6 @@ def header() -> str:
     """The text of the file."""
     return (
         f'#define HANDLER_FAILED_PREFIX "{NAMES.handler_failed_prefix}"\n'
-        f'#define VARIABLE_HTTP_OPEN "{NAMES.variable_http_open}"\n'
         f'#define I2C_TOO_LONG MP_ERROR_TEXT("{_I2C_TOO_LONG}")\n'
         "#define HOST_FUNCTIONS(X) \\\n"
         + " \\\n".join(_row(ABI.functions[name]) for name in _FUNCTIONS)

@@ -30,7 +30,6 @@ _RARE = {
     "_http_errors.py",
     "_listing.py",
     "_redirects.py",
-    "_whole_call.py",
     "kube32/_calibration.py",
     "kube32/_glyphs.py",
     "kube32/_device_names.py",

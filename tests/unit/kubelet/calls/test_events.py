@@ -159,14 +159,10 @@ async def test_an_event_that_is_too_large_is_refused(
     assert reply.status == status
 
 
-@pytest.mark.parametrize("is_new_control_plane", [True, False])
-async def test_the_node_delivers_an_event_only_if_the_control_plane_will_not(
-    bench: Bench, is_new_control_plane
-):
+async def test_the_node_delivers_an_event_to_its_own_subscribers(bench: Bench):
     node = await bench.node()
-    node.kubelet.has_local_events = lambda: is_new_control_plane
     await bench.running("teller", PUBLISHES)
     await bench.running("a", annotations=TOPICS)
     assert (await node.ask("teller")).status == 304
     await tools.until(lambda: bench.cluster.published)
-    await digits(bench, node, "a", int(is_new_control_plane))
+    await digits(bench, node, "a", 1)
