@@ -8,6 +8,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from kube32.console.errors import UserError
+from kube32.contract import shared_cache
 from kube32_build.steps import run
 
 _MIRROR = "http://deb.debian.org/debian"
@@ -32,7 +33,7 @@ def unpack(
     """
     options = _lists(folder, "deb", release, architectures)
     found = [name for package in behind for name in _needed(package, options)]
-    run(["apt-get", "download", "-qq", *options, *packages, *found], folder=folder)
+    _download([*options, *packages, *found], folder)
     root = folder / "root"
     for package in sorted(folder.glob("*.deb")):
         run(["dpkg", "-x", str(package), str(root)])
@@ -49,6 +50,24 @@ def use_own_libraries(root: Path, programs: Sequence[Path]) -> None:
         run(["patchelf", "--set-interpreter", str(loader), str(program)])
         # RPATH, not RUNPATH: it holds for the libraries of libraries too.
         run(["patchelf", "--force-rpath", "--set-rpath", str(loader.parent), str(program)])
+
+
+def _download(arguments: Sequence[str], folder: Path) -> None:
+    """Puts packages into `folder`. Those that the shared cache has under the mirror's checksum are not downloaded."""
+    command = ["apt-get", "download", "-qq", *arguments]
+    listing: list[str] = []
+    run([*command, "--print-uris"], folder=folder, on_line=listing.append)
+    rows = [line.split() for line in listing if line.startswith("'")]
+    absent = {}
+    for _url, name, _size, checksum in rows:
+        if content := shared_cache.load(checksum):
+            (folder / name).write_bytes(content)
+        else:
+            absent[name] = checksum
+    run(command, folder=folder)
+    for name, checksum in absent.items():
+        shared_cache.store(checksum, (folder / name).read_bytes())
+    shared_cache.trim()
 
 
 def _needed(package: str, options: Sequence[str]) -> list[str]:

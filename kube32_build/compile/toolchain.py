@@ -21,7 +21,7 @@ from typing import Any, cast
 import yaml
 
 from kube32.console.errors import UserError
-from kube32.contract import paths
+from kube32.contract import paths, shared_cache
 from kube32_build import debian
 from kube32_build.steps import alone, run
 from kube32_build.system_packages import MissingPackages, not_installed
@@ -84,10 +84,7 @@ def set_up(*, again: bool = False) -> Path:
 
 def _make() -> bool:
     """Makes everything anew, but for what was fetched before. Whether the compiler is the newer one."""
-    (CACHE / "sources").mkdir(exist_ok=True)
-    for source in _DATA["sources"]:
-        if not _extracted(source):
-            _extract(source)
+    _get_sources()
     shutil.rmtree(CACHE / "made", ignore_errors=True)
     (CACHE / "made").mkdir()
     _build_config()
@@ -124,6 +121,17 @@ def _recipe() -> str:
 # --- sources
 
 
+def _get_sources() -> None:
+    """Fills `sources` with the pinned files. An archive is opened only if the shared cache lacks one of its files."""
+    (CACHE / "sources").mkdir(exist_ok=True)
+    for source in _DATA["sources"]:
+        for name, entry in source["files"].items():
+            if content := shared_cache.load(entry["sha256"]):
+                (CACHE / "sources" / name).write_bytes(content)
+        if not _extracted(source):
+            _extract(source)
+
+
 def _digest(path: Path) -> str:
     return hashlib.sha256(path.read_bytes()).hexdigest()
 
@@ -155,6 +163,7 @@ def _extract(source: dict[str, Any]) -> None:
             if hashlib.sha256(data).hexdigest() != digest:
                 raise UserError(_different(archive, member.name, data, digest))
             (CACHE / "sources" / name).write_bytes(data)
+            shared_cache.store(digest, data)
             if not wanted:
                 break
     if wanted:

@@ -24,7 +24,8 @@ CONTENT = b"a table of a core"
 
 @pytest.fixture
 def cache(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
-    """A toolchain's folder of its own, with nothing in it."""
+    """A toolchain's folder of its own, with nothing in it, and an empty shared cache."""
+    monkeypatch.setenv("KUBE32_CACHE_DIR", str(tmp_path / "shared"))
     folder = tmp_path / "cache"
     folder.mkdir()
     monkeypatch.setattr(toolchain, "CACHE", folder)
@@ -84,6 +85,19 @@ def test_a_file_that_an_archive_lacks_is_named(
     described(monkeypatch, sources=[{"archive": str(other), "files": taken("include/table.h", CONTENT)}])
     with pytest.raises(UserError, match=r"core\.tar\.xz does not contain include/table\.h"):
         toolchain.set_up()
+
+
+def test_another_clone_takes_the_extracted_files_from_the_shared_cache(
+    cache: Path, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+) -> None:
+    source = {"archive": str(tmp_path / "core.tar.xz"), "files": taken("table.h", CONTENT)}
+    archive(tmp_path / "core.tar.xz", {"table.h": CONTENT})
+    described(monkeypatch, sources=[source])
+    toolchain._get_sources()
+    (tmp_path / "core.tar.xz").unlink()
+    shutil.rmtree(cache / "sources")
+    toolchain._get_sources()
+    assert (cache / "sources" / "table.h").read_bytes() == CONTENT
 
 
 def test_without_root_the_packages_to_install_are_named(cache: Path, monkeypatch: pytest.MonkeyPatch) -> None:
