@@ -66,9 +66,9 @@ test-slow: $(VENV)/.test ## Run the medium and slow test tiers
 test-nightly: $(VENV)/.test ## Run the costly tests; SHARE=3/10 selects the third of ten parts
 	$(PYTEST) $(SIDE_BY_SIDE) --default-tier=nightly --cpu-time $(if $(SHARE),--share=$(SHARE)) $(ARGS)
 
-test-ci: $(VENV)/.test ## Run CI's selection of the other tiers; takes BUDGET (CPU seconds), ROTATION and BASE
+test-ci: $(VENV)/.test ## Run CI's selection of the other tiers; takes BUDGET and CHANGE_BUDGET (CPU seconds), ROTATION and BASE
 	$(PYTEST) $(SIDE_BY_SIDE) --default-tier=medium,slow,nightly --cpu-time --budget=$(or $(BUDGET),2400) \
-		--rotation=$(or $(ROTATION),0) --changed-since="$(BASE)" $(ARGS)
+		--change-budget=$(or $(CHANGE_BUDGET),0) --rotation=$(or $(ROTATION),0) --changed-since="$(BASE)" $(ARGS)
 
 test-all: $(VENV)/.test ## Run all test tiers
 	$(PYTEST) $(SIDE_BY_SIDE) --cpu-time $(ARGS)
