@@ -13,18 +13,17 @@ find_call_graph() {
 }
 
 # ccache 4.7 drops a call graph (.ci), but keeps a stack usage file (.su). So the graph is stored under that
-# name: on a miss, ccache runs the compiler through this script with --rename.
+# name: on a miss, ccache runs the compiler through this script with IS_CCACHE_PREFIX set.
 through_ccache() {
     if [ -z "$stem" ]; then
         ccache "$@"
     else
-        CCACHE_PREFIX="sh $0 --rename" ccache "$@" -fstack-usage && mv "$stem.su" "$stem.ci"
+        IS_CCACHE_PREFIX=1 CCACHE_PREFIX=$0 ccache "$@" -fstack-usage && mv "$stem.su" "$stem.ci"
     fi
 }
 
 find_call_graph "$@"
-if [ "$1" = --rename ]; then
-    shift
+if [ -n "$IS_CCACHE_PREFIX" ]; then
     "$@" && cp "$stem.ci" "$stem.su"
 elif warnings=$(through_ccache "$@" 2>&1); then
     [ -z "$warnings" ] || printf '%s\n' "$warnings" >&2
