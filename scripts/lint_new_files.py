@@ -4,7 +4,6 @@
 """
 
 import argparse
-import hashlib
 import os
 import re
 import shutil
@@ -15,22 +14,25 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from kube32_build.generate import firmware
+from lint_headers import Headers
 
 from kube32.boards import catalog
-from kube32.contract import paths
+from kube32.contract import paths, shared_cache
 
 BASELINE = "9676abcf"
 BUILD = paths.build_dir() / "lint"
 ESLINT = paths.build_dir() / "toolchain" / "eslint" / "node_modules"
 IDF = Path("firmware/platform/esp32s3/idf")
 INCLUDES = ("firmware", "firmware/include", IDF, BUILD / "generated", BUILD / "idf")
+TIDY_FLAGS = ("-xc++", "-std=gnu++20", "-w", *(f"-I{path}" for path in INCLUDES))
+TIDY_OPTIONS = ("--quiet", "--config-file=.clang-tidy")
 
 
 class Unavailable(Exception):
     """A check cannot run on this machine."""
 
 
-def new_files() -> list[Path]:
+def new_files(among: list[Path] | None) -> list[Path]:
     """Files that the baseline does not have, including uncommitted ones. Renamed files are not new."""
     added = ["diff", "--name-only", "-z", "--diff-filter=A", "--find-renames", BASELINE]
     names: list[str] = []
@@ -39,7 +41,7 @@ def new_files() -> list[Path]:
         if done.returncode:
             raise Unavailable(f"this is not a git checkout that contains {BASELINE}")
         names += done.stdout.split("\0")
-    return [path for path in map(Path, names) if path.is_file()]
+    return [path for path in map(Path, names) if path.is_file() and (among is None or path in among)]
 
 
 def tool(name: str) -> str:
@@ -67,36 +69,66 @@ def write_headers() -> None:
 
 
 def clang_tidy(files: list[Path]) -> bool:
-    """Checks C++ files. One that has passed is skipped until it or the configuration changes."""
-    program, settings = tool("clang-tidy"), Path(".clang-tidy").read_bytes()
+    """Checks C++ files. A file that has passed in any clone is skipped until its key changes."""
+    program = tool("clang-tidy")
+    sources = [path for path in files if path.suffix in (".cpp", ".hpp")]
+    if not sources:
+        return True
     write_headers()
-    flags = [
-        "-xc++",
-        "-std=gnu++20",
-        "-w",
-        '-DKUBE32_EXAMPLES="examples"',
-        *(f"-I{path}" for path in INCLUDES),
-    ]
-
-    # Hashed before the check, so that a file which is edited meanwhile is checked again.
-    stamps = {
-        path: BUILD / hashlib.sha256(settings + path.read_bytes()).hexdigest()
-        for path in files
-        if path.suffix in (".cpp", ".hpp")
-    }
+    folders = search_path(program)
+    keys = cache_keys(program, folders, sources)
 
     def check(batch: list[Path]) -> bool:
-        passed = batch
-        if len(batch) == 1 or not passes_together(program, batch, flags):
-            # Files of one batch may clash, so only a file's own result counts as a failure.
-            passed = [path for path in batch if passes(program, "--quiet", path, "--", *flags)]
-        for path in passed:
-            stamps[path].touch()
-        return passed == batch
+        unchecked = [path for path in batch if shared_cache.load(keys[path]) is None]
+        findings = findings_in(program, unchecked, batch)
+        print(*findings.values(), sep="", end="", flush=True)
+        passed = [path for path in unchecked if path not in findings]
+        for path, key in cache_keys(program, folders, passed).items():
+            if key == keys[path]:  # no input was edited during the check
+                shared_cache.store(key, b"passed")
+        return not findings
 
-    unchecked = [path for path, stamp in stamps.items() if not stamp.exists()]
     with ThreadPoolExecutor(os.cpu_count()) as pool:
-        return all(list(pool.map(check, batches(unchecked))))
+        results = list(pool.map(check, batches(sources)))
+    shared_cache.trim()
+    return all(results)
+
+
+def search_path(program: str) -> list[str]:
+    """The folders in which clang-tidy looks for headers, including the system's."""
+    command = [program, *TIDY_OPTIONS, os.devnull, "--", *TIDY_FLAGS, "-v"]
+    report = subprocess.run(command, capture_output=True, text=True, check=False).stderr
+    listed = re.search(r"<\.\.\.> search starts here:\n(.*)End of search list", report, re.DOTALL)
+    if listed is None:
+        sys.exit(f"clang-tidy did not list its header folders:\n{report}")
+    return [line.strip() for line in listed[1].splitlines()]
+
+
+def cache_keys(program: str, folders: list[str], files: list[Path]) -> dict[Path, str]:
+    """A file's key covers the program, its configuration, this script with its flags, the file and its headers."""
+    installed = Path(program).stat()
+    settings = "".join(Path(name).read_text(encoding="utf-8") for name in (".clang-tidy", __file__))
+    common = f"{installed.st_size} {installed.st_mtime_ns} {settings}"
+    headers = Headers(folders)
+    return {path: f"{common} {path} {headers.digest(path)}" for path in files}
+
+
+def findings_in(program: str, files: list[Path], batch: list[Path]) -> dict[Path, str]:
+    """clang-tidy's output for each failing file. `files` are the members of `batch` that have no cached result."""
+    if len(files) > 1 and passes_together(program, files):
+        return {}
+    # Files of one batch may clash, so only a file's own result counts as a failure.
+    findings = {}
+    for path in files:
+        command = [program, *TIDY_OPTIONS, str(path), "--", *TIDY_FLAGS]
+        done = subprocess.run(command, capture_output=True, text=True, check=False)
+        if done.returncode:
+            findings[path] = done.stdout + done.stderr
+    # A file may compile only after others of its batch. It passes with an empty cache, so it must pass now.
+    has_compile_error = any("clang-diagnostic-error" in text for text in findings.values())
+    if has_compile_error and files != batch and passes_together(program, batch):
+        return {}
+    return findings
 
 
 def batches(files: list[Path]) -> list[list[Path]]:
@@ -107,14 +139,13 @@ def batches(files: list[Path]) -> list[list[Path]]:
     return sorted(groups.values(), key=len, reverse=True)
 
 
-def passes_together(program: str, batch: list[Path], flags: list[str]) -> bool:
+def passes_together(program: str, batch: list[Path]) -> bool:
     """Runs clang-tidy on one source that includes the files, because most of its time goes to shared headers."""
     names = "|".join(re.escape(path.name) for path in batch)
     with tempfile.NamedTemporaryFile("w", encoding="utf-8", suffix=".cpp", dir=BUILD) as source:
         source.writelines(f'#include "{path.resolve()}" // NOLINT\n' for path in batch)
         source.flush()
-        options = ["--quiet", "--config-file=.clang-tidy", f"--header-filter=/({names})$"]
-        command = [program, *options, source.name, "--", *flags]
+        command = [program, *TIDY_OPTIONS, f"--header-filter=/({names})$", source.name, "--", *TIDY_FLAGS]
         return subprocess.run(command, capture_output=True, check=False).returncode == 0
 
 
@@ -138,11 +169,14 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("files", nargs="*", type=Path, help="check these instead of the new files")
     parser.add_argument("--strict", action="store_true", help="fail if a linter cannot run")
+    parser.add_argument(
+        "--among", nargs="*", type=Path, help="check only those new files that are in this list"
+    )
     arguments = parser.parse_args()
     failed = False
     for linter in (shellcheck, eslint, clang_tidy):
         try:
-            failed |= not linter(arguments.files or new_files())
+            failed |= not linter(arguments.files or new_files(arguments.among))
         except Unavailable as cause:
             print(f"{linter.__name__.replace('_', '-')} was skipped: {cause}", file=sys.stderr)
             failed |= arguments.strict
