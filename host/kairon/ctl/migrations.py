@@ -5,7 +5,7 @@ import sys
 
 from kairon.ctl.cluster import Cluster
 from kairon.ctl.errors import CtlError
-from kairon.kinds import boot, window
+from kairon.kinds import boot
 from kairon.kinds.machine import holder_of, is_cancellable, machine_of
 from kairon.kinds.tables import MACHINE, MIGRATION, NAMES, phase_of, words
 from kube32.client.api import ApiError
@@ -132,7 +132,7 @@ async def recover(cluster: Cluster, name: str, action: str, diagnosis: str, reas
 
 async def evacuate(cluster: Cluster, node: str, wait_s: float) -> int:
     """Cordons a node and has its machines moved away, as their budgets allow."""
-    patch = {"metadata": {"annotations": window.EVACUATE}, "spec": {"unschedulable": True}}
+    patch = {"spec": {"unschedulable": True}}
     try:
         await cluster.client.patch("Node", node, patch)
     except ApiError as error:

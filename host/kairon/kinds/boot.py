@@ -6,8 +6,6 @@ from kube32.client.objects import Obj, spec_of, status_of, to_int
 
 # In `features` of a runtime's capabilities.
 UEFI = "uefi"
-# Only controllers of 0.8, in the version window, ask for this one.
-DISK_SIZE = "diskSize"
 # Also the field of a Machine's status that holds the variables during a cold migration.
 VARIABLES = "uefiVariables"
 # In a Machine's status, if its node can transfer variables and it has no other local disk.

@@ -6,8 +6,9 @@ import os
 from pathlib import Path
 from typing import BinaryIO
 
+from kairon.kinds import upgrade
 from kairon.kinds.tables import NAMES, VOLUME_SNAPSHOT
-from kube32.client.objects import Obj, annotation, key_of, metadata_of, name_of, namespace_of, spec_of, uid_of
+from kube32.client.objects import Obj, annotation, key_of, name_of, namespace_of, spec_of, uid_of
 from kube32.system.disk import commit_file
 
 _SNAPSHOTS = "snapshots"
@@ -46,9 +47,7 @@ def is_made_from(claim: Obj, snapshot: Obj) -> bool:
         return False
     if uid := annotation(claim, NAMES.ann_source_uid):
         return uid == uid_of(snapshot)
-    # Older releases recorded no UID, but a restore never precedes its snapshot.
-    saved, restored = (str(metadata_of(one).get("creationTimestamp")) for one in (snapshot, claim))
-    return annotation(claim, NAMES.ann_restore) is None or saved <= restored
+    return annotation(claim, NAMES.ann_restore) is None or upgrade.is_restored_from(claim, snapshot)
 
 
 def restored_from(folder: Path, claim: Obj) -> Path | None:

@@ -2,7 +2,7 @@
 
 import math
 
-from kairon.kinds import naming
+from kairon.kinds import naming, upgrade
 from kairon.kinds.tables import NAMES, phase_of, words
 from kube32.client.objects import (
     Key,
@@ -47,17 +47,6 @@ def wants_power(machine: Obj) -> bool:
     return wanted(machine) not in _OFF
 
 
-def _vm_status(machine: Obj) -> Obj:
-    """The status, with the fields that a node of an earlier release did not store. Its next write adds them."""
-    status, specified = status_of(machine), list(spec_of(machine).get("volumes") or [])
-    claims = status.get("claims", [volume["claimName"] for volume in specified])
-    volumes = [{"name": claim, "claimName": claim} for claim in claims]
-    for known in (specified, status.get("volumes") or []):
-        if [volume["claimName"] for volume in known] == claims:
-            volumes = list(known)
-    return {"ownDisk": bool(spec_of(machine).get("image")), **status, "volumes": volumes}
-
-
 def has_own_disk(machine: Obj) -> bool:
     """Whether the machine has a local disk, and nobody has stopped it with the consent to delete that.
 
@@ -65,7 +54,7 @@ def has_own_disk(machine: Obj) -> bool:
     """
     if specified_power(machine) == "Stopped" and discards_disk(machine):
         return False
-    return bool(status_of(machine).get("runtimeID") and _vm_status(machine)["ownDisk"])
+    return bool(status_of(machine).get("runtimeID") and upgrade.vm_status(machine)["ownDisk"])
 
 
 def node_of(machine: Obj) -> str:
@@ -192,7 +181,7 @@ def claims_of(machine: Obj) -> list[Key]:
 
 def attached_volumes(machine: Obj) -> list[Obj]:
     """The volumes of the existing VM, in the form of spec.volumes. Without a VM, those of the spec."""
-    source = _vm_status(machine) if holder_of(machine) else spec_of(machine)
+    source = upgrade.vm_status(machine) if holder_of(machine) else spec_of(machine)
     return list(source.get("volumes") or [])
 
 

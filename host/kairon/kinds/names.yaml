@@ -49,7 +49,7 @@ ann_source_uid: kairon.zyvor.dev/source-uid
 ann_source_claim: kairon.zyvor.dev/source-claim
 # Starts the errors that kairon-storage reports. Unlike those of a CSI driver, they are not retried.
 storage_error_prefix: "kairon-storage: "
-# On a MachineMigration that empties a cordoned node: that node. For its use on a Node, see window.py.
+# On a MachineMigration that empties a cordoned node: that node.
 ann_evacuate: kairon.zyvor.dev/evacuate
 # On a node agent's Lease: what the node can do, and where kaironctl reaches it.
 ann_capabilities: kairon.zyvor.dev/capabilities

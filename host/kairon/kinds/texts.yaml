@@ -31,6 +31,7 @@ agent_silent: {reason: AgentLivenessStale, type: Warning, message: "the agent of
 node_gone: {reason: NodeGone, type: Warning, message: "node {node} not found; if it is powered off, use kaironctl fence to start the machine elsewhere"}
 fenced: {message: "node {node} was fenced, so the machine can start elsewhere; reason: {reason}"}
 node_too_old: {message: "node {node} runs Kairon {version}, more than one minor release before {own}: update it, and restart its kairon-runtime and kairon-node"}
+node_unversioned: {message: "node {node} reports no version of Kairon: update it, and restart its kairon-runtime and kairon-node"}
 node_too_new: {message: "node {node} runs Kairon {version}, more than one minor release after {own}: update kairon-controller and kaironctl"}
 node_reachable: {reason: NodeReady, message: "node {node} and its agent are ready"}
 fixed_after_creation: {message: "the change to {fields} takes effect after the machine is stopped and started (with any local disk, stop needs --discard-disk)"}

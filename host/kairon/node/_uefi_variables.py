@@ -9,15 +9,12 @@ import json
 
 from cryptography.fernet import Fernet, InvalidToken
 
-from kairon.kinds import boot
-from kairon.kinds.machine import Impossible, discards_disk, machine_of, nodes_of, specified_power
-from kairon.kinds.tables import NAMES, phase_of, words
+from kairon.kinds import boot, upgrade
+from kairon.kinds.machine import Impossible, discards_disk, specified_power
+from kairon.kinds.tables import NAMES, words
 from kairon.node.context import Context
 from kairon.node.runtime import Record
-from kube32.client.objects import Obj, annotation, key_of, status_of
-
-# Begins every Fernet token, and no zlib stream in base64.
-_ENCRYPTED = "gAAAA"
+from kube32.client.objects import Obj, annotation, status_of
 
 
 def are_only_local_data(context: Context, record: Record) -> bool:
@@ -34,9 +31,7 @@ async def store(context: Context, machine: Obj, record: Record) -> Obj:
     await context.runtime.power(record, "stop")  # a guest may write variables until it is off
     variables = (await context.runtime.get(record, "uefi-variables")).get("data")
     if variables and await load(context, machine) != variables:
-        text = variables
-        if await _target_decrypts(context, machine):
-            text = (await _cipher(context)).encrypt(variables.encode()).decode()
+        text = (await _cipher(context)).encrypt(variables.encode()).decode()
         machine = await context.written_machines.change_status(
             machine, status_of(machine) | {boot.VARIABLES: text}
         )
@@ -48,7 +43,7 @@ async def store(context: Context, machine: Obj, record: Record) -> Obj:
 async def load(context: Context, machine: Obj) -> str:
     """Returns the variables of the status, "" if it has none. Raises Impossible or ApiError."""
     text = str(status_of(machine).get(boot.VARIABLES) or "")
-    if not text.startswith(_ENCRYPTED):
+    if not text or upgrade.are_plain_variables(text):
         return text
     try:
         return (await _cipher(context)).decrypt(text).decode()
@@ -61,17 +56,6 @@ async def _cipher(context: Context) -> Fernet:
     if secret is None:
         raise Impossible(words("variables_key_missing", secret=NAMES.secret_uefi_key))
     return Fernet(base64.urlsafe_b64encode(base64.b64decode(secret["data"]["key"])))
-
-
-async def _target_decrypts(context: Context, machine: Obj) -> bool:
-    """An agent of 0.8, which is in the version window, does not. It reports no version."""
-    for migration in list(context.migrations.items.values()):
-        if machine_of(migration) == key_of(machine) and phase_of(migration).active:
-            name = NAMES.lease_node_prefix + nodes_of(migration)[1]
-            lease = await context.client.find("Lease", name, NAMES.system_namespace)
-            if lease and (offers := annotation(lease, NAMES.ann_capabilities)):
-                return "agentVersion" in json.loads(offers)
-    return True
 
 
 def are_obsolete(machine: Obj, record: Record) -> bool:

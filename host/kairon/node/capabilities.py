@@ -3,7 +3,7 @@
 import json
 import logging
 
-from kairon.kinds import window
+from kairon.kinds.release import VERSION
 from kairon.kinds.tables import NAMES
 from kairon.node.context import Context
 from kairon.node.runtime import RuntimeFault
@@ -17,7 +17,7 @@ async def read(context: Context) -> None:
     offers = await context.runtime.capabilities()
     if not context.options.live:
         offers["migration"] = [{**row, "live": False} for row in offers.get("migration") or []]
-    offers |= window.agent_offers(offers)
+    offers["agentVersion"] = VERSION
     context.told[NAMES.ann_capabilities] = json.dumps(offers, separators=(",", ":"))
 
 

@@ -18,6 +18,7 @@ from kairon.kinds import files
 from kairon.peer.adapter import Adapter, AdapterFault
 from kairon.peer.journal import OVER, Journal, Phase, Session, now
 from kairon.peer.tls import Identity, name_in
+from kairon.peer.upgrade import upgrade
 
 _LOG = logging.getLogger(__name__)
 _LARGEST_BODY = 8 << 20
@@ -45,10 +46,7 @@ class PeerServer:
     def __init__(self, node: str, folder: Path, adapter: Adapter, silent_s: float = _SILENT_S) -> None:
         self._node, self._adapter, self._silent_s = node, adapter, silent_s
         self.journal = Journal(folder, Session)
-        for session in self.journal.all():
-            if session.hardware is not None:  # from an earlier release
-                with suppress(OSError):
-                    self.journal.put(session.model_copy(update={"hardware": None}))
+        upgrade(self.journal)
         self._locks: defaultdict[str, asyncio.Lock] = defaultdict(asyncio.Lock)
         self._heard: dict[str, float] = {}
         # The session whose guest was last seen loaded, and when.

@@ -287,7 +287,7 @@ class Fake:
             "apiVersion": "v1",
             "simulated": True,
             "machineTypes": ["fake"],
-            "features": [boot.DISK_SIZE, boot.UEFI],
+            "features": [boot.UEFI],
             "migration": [
                 {
                     "backend": "qemu",

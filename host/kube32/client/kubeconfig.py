@@ -24,7 +24,7 @@ _DEFAULT = Path("~/.kube/config")
 # Public names; this module uses them through yaml_io.
 YAML_LOADER: Any = LOADER
 YAML_DUMPER: Any = Dumper
-# Earlier releases wrote names such as y and 1e3 without quotes.
+# A name such as y or 1e3 is text, also without quotes.
 _NAME_KEYS = ("name", "current-context", "cluster", "user", "namespace")
 
 

@@ -360,7 +360,7 @@ retry_max_s: 600
 
 # The digits of a driver's SHA-256 that its Module's label kube32.io/built-in has.
 built_in_digits: 11
-# The built-in drivers up to 0.8.0, whose Modules lack that label. A migration adds it. This list never changes.
+# The built-in drivers whose stored Modules lack that label. A migration adds it. This list never changes.
 unlabeled_digests: [
   "957396bc9b0", "7ef66a77cc4", "343c3a4a503", "484f4f5a3bc", "f78699c3738", "4e033cac17e", "5ed6bc00bee",
   "283c15474ec", "f6bd48ffacd", "2dc3f1fef34", "96b1bfc38e7", "08adbb9e4d5", "a59149c94df", "d9935c80014",

@@ -1,7 +1,7 @@
 """Refuses changes to what another project owns or uses. The functions raise UserError.
 
 What would not change is shared.
-Objects without an owner, as 0.3.0 made them, are adopted, unless they evidently belong to other files.
+Objects without an owner are adopted, unless they evidently belong to other files.
 """
 
 import hashlib
@@ -130,7 +130,7 @@ def _other_source(plan: Plan, name: str, file: Path) -> str:
     summary = plan.inventory.summaries.get(name, {})
     if annotation(summary, _ORIGIN) or project_of(summary):
         return ""
-    # Rules from a manifest or an earlier release have no record, so their outputs decide.
+    # Rules from a manifest have no record, so their outputs decide.
     devices = {step.name for step in plan.steps}
     if not plan.project and plan.rules:
         devices = {*plan.rules.rule_set.devices}

@@ -7,9 +7,9 @@ from collections import Counter
 from kube32.client.cluster import Cluster
 from kube32.console.errors import UserError
 from kube32.contract import NAMES
+from kube32.deploy import migrations
 from kube32.deploy.change import destination_of
 from kube32.deploy.inventory import Inventory
-from kube32.model.names import is_dns_label
 from kube32.model.objects import Obj, annotation, name_of, node_of, spec_of
 from kube32.model.programs import as_reference
 from kube32.model.projects import owners_of
@@ -83,22 +83,12 @@ async def _name(
     own += [obj for obj in namesakes if force or _is_from_same_folder(program, obj)]
     if own:
         return name_of(own[0])
-    if await _is_unlabeled_predecessor(cluster, wanted, program.folder_name, found):
+    is_deployed = copies or found.objects_of(project)
+    if is_deployed and await migrations.has_unlabeled_program(cluster, program.folder_name):
         return program.folder_name
     if not force:
         await _check_name_is_free(cluster, project)
     return project
-
-
-async def _is_unlabeled_predecessor(cluster: Cluster, wanted: Wanted, name: str, found: Inventory) -> bool:
-    """A migration: 0.4.0 named the Deployment after the folder, and labeled only the Devices and rules.
-
-    The plan then gives it the project's label.
-    """
-    if not (is_dns_label(name) and (twins(wanted, found) or found.objects_of(wanted.project))):
-        return False
-    stored = await cluster.found("Deployment", name) or {}
-    return bool(_code(stored)) and not owners_of(stored)
 
 
 async def _check_name_is_free(cluster: Cluster, name: str) -> None:

@@ -14,6 +14,7 @@ from kube32.deploy import (
     guards,
     inventory,
     lookup,
+    migrations,
     owners,
     replacing,
     snapshots,
@@ -27,12 +28,11 @@ from kube32.deploy.inventory import Inventory
 from kube32.deploy.plan import Plan
 from kube32.model.devices import home_of
 from kube32.model.objects import Obj, name_of, namespace_of, node_of, uid_of
-from kube32.model.projects import is_of_page, project_of
+from kube32.model.projects import is_of_page
 from kube32.model.rule_sets import rules_of
 from kube32.operations import objects as operations_objects
 from kube32.project import device_file, ownership
-from kube32.project.files import DEVICES, RULES, ProjectFiles, files_of
-from kube32.rules.objects import name_in
+from kube32.project.files import files_of
 
 # They hold data, or the objects of others.
 _KEPT_KINDS = ("Namespace", "PersistentVolumeClaim")
@@ -68,7 +68,7 @@ async def find(cluster: Cluster, written: str, *, force: bool) -> Removal:
         and not found.objects_of(name)
         and (files.has_only_devices or files.program)
     ):
-        _add_unowned(removal, files)
+        removal.rules, removal.devices = migrations.unowned_objects(found, files)
     if files and not files.has_only_devices:
         await _add_manifests(cluster, removal, files.folder)
     if not (removal.rules or removal.devices or removal.others or removal.shared):
@@ -81,27 +81,10 @@ async def find(cluster: Cluster, written: str, *, force: bool) -> Removal:
     return removal
 
 
-def _add_unowned(removal: Removal, files: ProjectFiles) -> None:
-    """What 0.3.0 has deployed from a folder has no owner, so it is found by the names in the files."""
-    found, folder = removal.inventory, files.folder
-    entries = device_file.read(folder / DEVICES) if files.uses(DEVICES) else []
-    listed = {name_of(entry.device) for entry in entries}
-    rules = name_in(folder / RULES) if files.uses(RULES) else ""
-    summary = found.summaries.get(rules)
-    if summary and not project_of(summary) and not owners.is_unrelated(summary, listed):
-        removal.rules.append(rules)
-    removal.devices = [
-        device
-        for name, device in found.devices.items()
-        if not project_of(device)
-        and (rules_of(device) in removal.rules if rules_of(device) else name in listed)
-    ]
-
-
 async def _add_manifests(cluster: Cluster, removal: Removal, folder: Path) -> None:
     """The objects that pod.yaml names, or that deploy makes without one, if the inventory lacks them.
 
-    Those of 0.4.0 have no label, and others may be outside the namespace.
+    They may lack the project's label, or be outside the namespace.
     """
     known = removal.inventory.objects_of(removal.project)
     objects = lookup.manifests_in(folder)
@@ -212,8 +195,6 @@ async def _add_devices(actions: Actions, cluster: Cluster, found: Inventory, dev
             subject, node = f"device/{name_of(device)}", home_of(device)
             if found.is_down(node) and node in (found.nodes or ()):
                 actions.findings.warn(stopping_drivers.unreachable(device, node))
-            else:
-                actions.add(partial(stopping_drivers.prepare, cluster, device))
             actions.add(partial(_delete, cluster, device), subject, await fate_of(cluster, found, device))
         for device in devices:
             if (pod := found.driver(name_of(device))) and not found.is_down(home_of(device)):

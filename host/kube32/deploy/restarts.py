@@ -5,14 +5,12 @@ from contextlib import suppress
 from kube32 import __version__
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
-from kube32.client.devices import RemoteDevice
 from kube32.contract import NAMES
 from kube32.contract.devices import DRIVERS, OUTDATED_CONDITION, driver_digest
 from kube32.deploy.inventory import Inventory
 from kube32.deploy.plan import Plan, Step
 from kube32.model import outputs as model_outputs
 from kube32.model.devices import home_of
-from kube32.model.entities import mapping
 from kube32.model.objects import Obj, annotation, is_deleting, is_true, name_of, spec_of, uid_of
 from kube32.model.releases import is_before, is_behind, node_version
 from kube32.operations.rules import outputs as rule_outputs
@@ -20,7 +18,6 @@ from kube32.operations.rules.outputs import Output
 from kube32.rules.catalog import known
 from kube32.rules.objects import is_outdated
 
-_FIRST_RELEASE_WITH_GUARDS = "0.9.0"
 _TRUE = ("true", "on", "1")
 
 
@@ -36,10 +33,8 @@ def is_replaceable(found: Inventory, device: Obj) -> bool:
 def warnings(cluster: Cluster, plan: Plan) -> list[str]:
     """Names the outdated drivers of the plan's Devices and rules that it does not replace."""
     found, steps = plan.inventory, {step.name: step for step in plan.steps}
-    if is_before(cluster.version, __version__):
-        behind = [name for name, step in steps.items() if _gets_another_module(found, step)]
-        if not behind:
-            return []
+    behind = [name for name, step in steps.items() if _gets_another_module(found, step)]
+    if behind and is_before(cluster.version, __version__):
         return [
             f"the control plane runs {cluster.version}, so {', '.join(behind)} cannot get this release's "
             f"built-in drivers; update it, and run {plan.command} again"
@@ -70,16 +65,12 @@ def has_new_runtime(step: Step) -> bool:
     return "python" in old and "python" in new and {"image"} <= changed <= {"image", "python", "memory"}
 
 
-def must_precede_drivers(cluster: Cluster, plan: Plan) -> bool:
+def must_precede_drivers(plan: Plan) -> bool:
     """Whether outdated rules must stop first. Their block for a starting sensor would cancel a restored "on".
 
-    That is safe only where the new guards keep the outputs off meanwhile.
+    The guards keep the outputs off meanwhile.
     """
-    nodes = plan.inventory.nodes or {}
-    restarted = [nodes.get(step.node, {}) for step in plan.steps if step.before and step.restarts]
-    versions = [cluster.version, *map(node_version, restarted)]
-    has_guards = not any(is_before(version, _FIRST_RELEASE_WITH_GUARDS) for version in versions)
-    return bool(restarted) and has_guards and is_outdated(plan.rules_pod)
+    return any(step.before and step.restarts for step in plan.steps) and is_outdated(plan.rules_pod)
 
 
 async def replace_driver(cluster: Cluster, pod: Obj) -> None:
@@ -89,16 +80,6 @@ async def replace_driver(cluster: Cluster, pod: Obj) -> None:
     except ApiError as error:
         if not error.is_outdated:
             raise
-
-
-async def save_total(cluster: Cluster, device: Obj) -> None:
-    """The `pulse-meter` of 0.8.0 does not save it when it stops."""
-    if spec_of(device)["driver"] != "pulse-meter":
-        return
-    meter = RemoteDevice(cluster.client, device)
-    with suppress(ApiError, OSError):
-        for total in mapping((await meter.report()).get("live")).values():
-            await meter.act({"action": "reset", "total": total})
 
 
 async def effects(cluster: Cluster, plan: Plan) -> dict[str, str]:

@@ -11,6 +11,7 @@ from kube32.deploy import (
     entity_checks,
     guards,
     hidden_files,
+    migrations,
     notes,
     planning,
     removal,
@@ -54,7 +55,7 @@ async def actions_for(cluster: Cluster, plan: Plan, report: Report) -> Actions:
     restarts_rules = plan.rules_outcome == "restarted"
     # Running rules could change a value that has been copied.
     stops_rules_first = plan.deletes_first or (bool(transfers) and restarts_rules)
-    stops_rules_first |= restarts.must_precede_drivers(cluster, plan)
+    stops_rules_first |= restarts.must_precede_drivers(plan)
 
     actions.add(partial(_push_modules, cluster, plan))
     actions.add(partial(modules.reserve, cluster, plan))
@@ -202,10 +203,8 @@ async def _apply_device(cluster: Cluster, plan: Plan, step: Step, transfer: Tran
         choice = await saved_state.hand_over(cluster, plan.inventory, step.before, transfer._choice)
         transfer = replace(transfer, _choice=choice)
     leaves = (step.moves or step.changes_bus) and not plan.inventory.is_down(home_of(step.before))
-    if leaves:
-        await stopping_drivers.prepare(cluster, step.before)
     if step.is_outdated and not step.moves:
-        await restarts.save_total(cluster, step.before)
+        await migrations.save_total(cluster, step.before)
     await objects.apply(cluster, step.manifest, step.before)
     if step.is_outdated and not step.is_edited:
         await restarts.replace_driver(cluster, plan.inventory.driver(step.name))

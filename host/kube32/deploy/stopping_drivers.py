@@ -5,25 +5,13 @@ from contextlib import suppress
 
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
-from kube32.client.devices import RemoteDevice
-from kube32.client.turning_off import turn_off
 from kube32.contract import EVENTS
 from kube32.deploy import inventory
 from kube32.model.devices import is_own_driver
 from kube32.model.objects import Obj, is_true, name_of, node_of, spec_of, uid_of
-from kube32.model.releases import is_before
 from kube32.operations import objects
 
-_FIRST_RELEASE_THAT_SENDS_OFF = "0.9.0"
 _NODE_POLL_S = 1.0
-
-
-async def prepare(cluster: Cluster, device: Obj) -> None:
-    """Call it before a Device on a Ready node is deleted or moved. It stands in for an older control plane."""
-    if spec_of(device).get("image") and is_before(cluster.version, _FIRST_RELEASE_THAT_SENDS_OFF):
-        outcome = await turn_off(RemoteDevice(cluster.client, device))
-        for problem in outcome.problems:
-            cluster.findings.warn(f"device/{name_of(device)}: {problem}")
 
 
 def unreachable(device: Obj, node: str) -> str:

@@ -14,6 +14,7 @@ from kube32.client.api import ApiClient
 from kube32.contract import resource_of
 from kube32.model.objects import Obj, key_of, name_of, uid_of
 from kube32.page.format import CONTENT_TYPE, STEPS
+from kube32.page.migrations import current_legend
 
 _AGE = struct.Struct("<I")
 _MEANS = struct.Struct(f"<{STEPS}f")
@@ -35,16 +36,13 @@ class History:
         legend, means = orjson.loads(line), list(_MEANS.iter_unpack(rest[_AGE.size :]))
         match legend:
             case {"series": [*series]} if len(series) == len(means):
-                return cls(legend, time.time() - _AGE.unpack_from(rest)[0] / 1000, means)
+                return cls(current_legend(legend), time.time() - _AGE.unpack_from(rest)[0] / 1000, means)
         raise ValueError("the legend does not match the values")
 
     @property
     def kept_series(self) -> list[Obj]:
-        """Those that the next pod records too, whatever it would choose by itself.
-
-        Release 0.6.0 chose other series, and its pages keep them. Its legend has no `keepsSeries`.
-        """
-        return list(self.legend["series"]) if self.legend.get("keepsSeries", True) else []
+        """Those that the next pod records too, whatever it would choose by itself."""
+        return list(self.legend["series"]) if self.legend["keepsSeries"] else []
 
     def item(self) -> Obj:
         """As ui/page/history.js draws it."""

@@ -14,6 +14,7 @@ from kube32.formats.user_files import file_at
 from kube32.model.objects import labels_of, name_of, spec_of
 from kube32.project import device_settings
 from kube32.project.files import DEVICES, MANIFEST, RULES, files_of
+from kube32.project.migrations import check_defaults
 from kube32.project.python import settings as python_settings
 from kube32.project.wanted import Wanted
 from kube32.rules import zones
@@ -55,7 +56,7 @@ def apply(wanted: Wanted, folder: Path) -> None:
     if not findings.error_count:
         findings.extend(_without_effect(wanted, places))
     for place, subject, value in defaults_in(wanted, folder):
-        python_settings.check_defaults(subject, value, findings.at(place))
+        check_defaults(subject, value, findings.at(place))
     _set_displays(wanted, folder)
 
 

@@ -15,6 +15,7 @@ from kube32.sim import boards, firmware_control_plane, plaintext, qemu, shrinkin
 from kube32.sim.clusters import ClusterFolder, Record, changing
 from kube32.sim.exits import ends_cleanly
 from kube32.sim.members import add_simulated_boards, start_boards
+from kube32.sim.migrations import stays_relative
 from kube32.sim.options import INGRESS_PORT, check_name, check_nodes, default_name
 from kube32.sim.startup import connect, start_cluster
 from kube32.sim.wiring import plug_projects
@@ -314,6 +315,4 @@ def checked_options(options: Sequence[str], previous: Sequence[str] = ()) -> lis
 
 
 def _stored_path(flag: str, path: str, previous: Sequence[str]) -> str:
-    # Released versions stored a relative --snapshot-dir as typed, so its snapshots are in the cluster's directory.
-    is_unchanged = f"{flag}={path}" in previous or (flag, path) in pairwise(previous)
-    return path if flag == "--snapshot-dir" and is_unchanged else str(Path(path).absolute())
+    return path if stays_relative(flag, path, previous) else str(Path(path).absolute())

@@ -69,7 +69,7 @@ def child(folder: Path, name: str) -> Path:
         return folder / name
     stored = escape(name)
     if stored != name and not _is_path(name) and not os.path.lexists(folder / stored):
-        with suppress(OSError):  # a file that a person copied there, or that a version before 0.4.0 wrote
+        with suppress(OSError):  # a file that a person copied there
             if unescape(name) == name and name in os.listdir(folder):  # noqa: PTH208
                 return folder / name
     return folder / stored

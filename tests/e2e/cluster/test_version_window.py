@@ -94,6 +94,23 @@ def test_deploy_names_the_update_of_a_node_that_lacks_an_import(own_cluster, mon
     assert CliRunner().invoke(app, [*words, "control"]).exit_code == 0
 
 
+@pytest.mark.parametrize("driver", ["switch", "lamp.py"])
+def test_deploy_names_the_update_of_a_node_that_lacks_an_import_of_a_driver(own_cluster, monkeypatch, driver):
+    own_cluster.control_plane()
+    start_shed(own_cluster, -1)
+    name = "k32_resp_write"
+    monkeypatch.setitem(ABI.functions, name, replace(ABI.functions[name], since=f"{MAJOR}.{MINOR}"))
+    folder = own_cluster.folder / "porch"
+    folder.mkdir()
+    (folder / "devices.yaml").write_text(f"devices:\n  lamp: {{driver: {driver}, pins: {{pin: {LAMP}}}}}\n")
+    if driver.endswith(".py"):
+        (folder / driver).write_text("from kube32 import driver\n\ndriver.pin()\n")
+    words = ["--kubeconfig", str(own_cluster.kubeconfig), "deploy", str(folder), "--node", "shed"]
+    done = CliRunner().invoke(app, words)
+    assert done.exit_code == 1
+    assert f"node shed runs {version(-1)}, which lacks imports of device/lamp" in done.output
+
+
 @pytest.mark.parametrize(("offset", "remedy"), [(-2, "run kube32-build update"), (2, "upgrade Kube32 here")])
 def test_only_backups_and_updates_work_with_a_control_plane_outside_the_window(own_cluster, offset, remedy):
     cluster = own_cluster

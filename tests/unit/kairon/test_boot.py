@@ -6,6 +6,7 @@ import pytest
 from tests.unit.kairon.world import MemoryRuntime
 
 from kairon.kinds import disks
+from kairon.kinds.tables import MACHINE
 from kairon.node.runtime import RuntimeFault
 from kairon.runtime.errors import BadRequest
 from kairon.runtime.request import VmRequest, read
@@ -19,7 +20,7 @@ LARGER = {"image": {"path": "disk.img", "diskSize": "2Gi"}}
 
 class CapableRuntime(MemoryRuntime):
     async def capabilities(self):
-        return await super().capabilities() | {"features": ["diskSize", "uefi"]}
+        return await super().capabilities() | {"features": ["uefi"]}
 
     def put(self, request, status="running"):
         record = super().put(request, status)
@@ -104,12 +105,17 @@ async def test_a_cold_migration_holds_the_variables_until_the_target_starts(worl
     assert not source.vms
 
 
-async def test_a_target_of_0_8_gets_variables_that_it_can_read(world, monkeypatch):
-    monkeypatch.setattr("kairon.kinds.window.agent_offers", lambda _: {"carriesUefiVariables": True})
+async def test_variables_that_were_stored_without_encryption_reach_the_target(world):
     _, target = await machine_with_only_variables(world)
     target.refuses["create"] = RuntimeFault(502, "no QEMU")
     await world.reach(await world.migrate("web", strategy="cold"), "Failed")
-    assert world.seen("web")["status"]["uefiVariables"] == "saved"
+    patch = {"status": {"uefiVariables": "plain"}}
+    await world.client.patch(MACHINE, "web", patch, "default", subresource="status")
+    await world.until(lambda: world.seen("web")["status"]["uefiVariables"] == "plain")
+    await asyncio.sleep(60)
+    del target.refuses["create"]
+    await world.reach("web", "Running")
+    assert target.vms["kairon-default-web"]["request"]["uefi_variables"] == "plain"
 
 
 async def test_without_its_key_the_source_keeps_the_variables(world):

@@ -49,3 +49,19 @@ async def test_a_node_outside_the_window(world, capsys, step, remedy):
 
     runtime.minor = MINOR
     await world.reach("move-new", "Starting")
+
+
+class Unversioned(MemoryRuntime):
+    async def capabilities(self):
+        offers = await super().capabilities()
+        del offers["version"]
+        return offers
+
+
+async def test_a_node_that_reports_no_version_is_outside_the_window(world):
+    world.runtimes["a"] = Unversioned()
+    await world.control()
+    await world.node("a")
+    await world.machine("new")
+    message = (await world.reach("new", "Pending"))["status"]["message"]
+    assert "node a reports no version of Kairon" in message and "update it" in message

@@ -17,6 +17,7 @@ from kairon.controller.view import Settings
 from kairon.ctl.cluster import Cluster
 from kairon.ctl.install import install
 from kairon.kinds.health import Health
+from kairon.kinds.release import VERSION
 from kairon.kinds.tables import MACHINE, MIGRATION, NAMES
 from kairon.node.context import Options
 from kairon.node.main import Agent, Registration
@@ -51,7 +52,7 @@ class MemoryRuntime(Runtime):
         parts = path.removeprefix("/v1/").split("/")
         if path == "/v1/runtime/capabilities":
             row = {"backend": "qemu", "live": self.live, "transports": ["tcp"]}
-            return {"migration": [row], "snapshot": []}
+            return {"migration": [row], "snapshot": [], "version": VERSION}
         if method == "GET":
             names = [query["name"]] if query else list(self.vms)
             return {"items": [self.vms[name] for name in names if name in self.vms]}

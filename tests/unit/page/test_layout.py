@@ -12,6 +12,7 @@ from tests.unit.page.rig import Rig
 from kube32.console.errors import UserError
 from kube32.deploy import dry_run
 from kube32.model.cards import card_of
+from kube32.page.format import STEPS
 from kube32.page.history import History
 from kube32.project import folder
 from kube32.project.manifests import PodFlags
@@ -129,7 +130,7 @@ def test_an_own_driver_declares_diagnostics_and_keeps_a_lone_raw_value():
 
 def test_a_page_of_0_6_0_keeps_its_series_and_fills_the_free_plots(read):
     page, legend = page_of(read()), {"series": [{"device": "bottle", "reading": "raw", "unit": "adc"}]}
-    page.kept = History(legend, 0, []).kept_series
+    page.kept = History.parse(json.dumps(legend).encode() + b"\n" + bytes(4 + 4 * STEPS)).kept_series
     assert plotted(page)[:3] == ["bottle.weight_g", "bottle.raw", "water.temperature_c"]
     assert Rig().history().kept_series == []
 

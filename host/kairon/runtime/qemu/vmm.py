@@ -91,9 +91,7 @@ class Qemu:
             "accelerator": self._accelerator,
             "machineTypes": self.machine_types(),
             "cpuModels": self._cpu_models,
-            "features": [boot.DISK_SIZE, boot.UEFI, boot.VARIABLES]
-            if uefi.is_installed()
-            else [boot.DISK_SIZE],
+            "features": [boot.UEFI, boot.VARIABLES] if uefi.is_installed() else [],
             "migration": [
                 {
                     "backend": "qemu",

@@ -9,7 +9,6 @@ from pathlib import Path
 
 import yaml
 
-from kube32.console.errors import UserError
 from kube32.console.findings import FIRST_ERROR, Errors
 from kube32.formats.text_files import TextError
 from kube32.formats.user_files import file_at
@@ -17,6 +16,7 @@ from kube32.formats.yaml_io import fields
 from kube32.formats.yaml_io.nodes import error_at
 from kube32.project import socket_settings
 from kube32.project.files import RULES, files_of
+from kube32.project.migrations import check_defaults
 from kube32.project.top_fields import parsed
 from kube32.python.source.settings import Settings
 from kube32.rules import reader, zones
@@ -26,13 +26,6 @@ from kube32.rules.project_zone import zone_in
 DATA_BYTES = 32 << 10
 MOST_FILES = 32
 _SECRETS = ("secrets.yaml", "secrets.yml")
-_CURRENT_DEFAULTS = "0.8.0"  # it is in many projects, and has no effect
-_BROKER_STEP = 'add "broker: cluster" to devices.yaml if umqtt must keep using the cluster\'s broker'
-_UPGRADE_STEPS = {
-    "0.5.0": _BROKER_STEP,
-    "0.4.0": f"{_BROKER_STEP}, delete a boot.py that must not run, give each UART a timeout, "
-    "pass freq=100000 to an I2C bus that needs it, and set max-age-s: 0 for readings that must not expire",
-}
 
 
 def read(folder: Path, errors: Errors = FIRST_ERROR) -> Settings:
@@ -56,15 +49,6 @@ def read(folder: Path, errors: Errors = FIRST_ERROR) -> Settings:
         socket_settings.read(folder, errors).wants_sockets,
         files.value("broker"),
     )
-
-
-def check_defaults(subject: str, value: str, errors: Errors) -> None:
-    """Reports a line or a label that asks for another behavior than today's. `subject` names it."""
-    if step := _UPGRADE_STEPS.get(value):
-        advice = f"remove it, and {step}. CHANGELOG.md lists all upgrade steps"
-        errors.report(UserError(f"{subject} selects the behavior of {value}, which is gone; {advice}"))
-    elif value != _CURRENT_DEFAULTS:
-        errors.report(UserError(f"{subject} selects nothing, because all projects behave alike; remove it"))
 
 
 def _files(folder: Path, node: yaml.Node) -> dict[str, bytes]:

@@ -1,0 +1,28 @@
+"""Reads the API objects that earlier releases stored. Their owners' next writes bring them up to date."""
+
+from kube32.client.objects import Obj, metadata_of, spec_of, status_of
+
+# Begins every Fernet token, and no zlib stream in base64.
+_ENCRYPTED = "gAAAA"
+
+
+def vm_status(machine: Obj) -> Obj:
+    """Returns a Machine's status, with `ownDisk` and `volumes` if its node did not store them."""
+    status, specified = status_of(machine), list(spec_of(machine).get("volumes") or [])
+    claims = status.get("claims", [volume["claimName"] for volume in specified])
+    volumes = [{"name": claim, "claimName": claim} for claim in claims]
+    for known in (specified, status.get("volumes") or []):
+        if [volume["claimName"] for volume in known] == claims:
+            volumes = list(known)
+    return {"ownDisk": bool(spec_of(machine).get("image")), **status, "volumes": volumes}
+
+
+def is_restored_from(claim: Obj, snapshot: Obj) -> bool:
+    """Judges a restored claim that lacks its snapshot's UID. A restore never precedes its snapshot."""
+    saved, restored = (str(metadata_of(one).get("creationTimestamp")) for one in (snapshot, claim))
+    return saved <= restored
+
+
+def are_plain_variables(text: str) -> bool:
+    """Whether the UEFI variables in a Machine's status were stored without encryption."""
+    return not text.startswith(_ENCRYPTED)
