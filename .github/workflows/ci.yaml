@@ -49,7 +49,7 @@ jobs:
       # Tests mount small file systems and create network namespaces.
       options: --privileged --init
     steps:
-      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git make
+      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git make zstd
       - uses: actions/checkout@v7
         with:
           fetch-depth: 0
@@ -58,6 +58,13 @@ jobs:
         env:
           BASE: ${{ github.event.pull_request.base.sha || github.event.before }}
           ROTATION: ${{ github.run_number }}
+      # Pull requests only read it, so that they do not evict the cache of main.
+      - name: Save Kube32's build cache
+        if: ${{ !cancelled() && github.event_name == 'push' }}
+        uses: actions/cache/save@v6
+        with:
+          path: ~/.cache/kube32/shared
+          key: kube32-debian-12-${{ github.sha }}
 
   firmware:
     uses: ./.github/workflows/firmware.yaml

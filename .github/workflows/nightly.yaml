@@ -43,7 +43,7 @@ jobs:
           - kairon-chaos kairon-durability kairon-pairs
           - kairon-kvm
     steps:
-      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git make
+      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git make zstd
       - uses: actions/checkout@v7
         with:
           fetch-depth: 0
@@ -57,7 +57,7 @@ jobs:
       image: debian:12
       options: --privileged --init
     steps:
-      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git make
+      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git make zstd
       - uses: actions/checkout@v7
         with:
           fetch-depth: 0

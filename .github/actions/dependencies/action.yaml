@@ -6,6 +6,13 @@ runs:
   steps:
     - shell: sh
       run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
+    # CI saves it on main. The job must have installed zstd, because an archive's compression is part of its key.
+    - name: Restore Kube32's build cache
+      uses: actions/cache/restore@v6
+      with:
+        path: ~/.cache/kube32/shared
+        key: kube32-debian-12-${{ github.sha }}
+        restore-keys: kube32-debian-12-
     - uses: ./.github/actions/python
     - name: WebAssembly spec suite
       uses: actions/checkout@v7
