@@ -90,7 +90,7 @@ if [ -n "$missing" ]; then
 fi
 [ "$packages" != "$base" ] || exit 0
 if [ ! -x "$eslint/node_modules/.bin/eslint" ]; then
-    npm install --silent --no-audit --no-fund --ignore-scripts --prefix "$eslint" eslint@10.17.0 @eslint/js@10.0.1 globals@17.16.0
+    npm install --silent --no-audit --no-fund --ignore-scripts --prefix "$eslint" eslint@10.18.0 @eslint/js@10.0.1 globals@17.16.0
 fi
 # Only unpacked: installing these packages would start their servers on all interfaces.
 if ! has_servers; then
