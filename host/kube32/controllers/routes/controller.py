@@ -3,7 +3,7 @@
 import asyncio
 import hashlib
 import logging
-from collections.abc import Awaitable, Callable, Iterable
+from collections.abc import Awaitable, Callable, Collection, Iterable
 from http import HTTPStatus
 from urllib.parse import quote
 
@@ -179,7 +179,7 @@ class RoutesController:
                 self._classes.items.values(),
                 self._held_up.pods,
                 self._held_up.unlisted(self._slices.items.values()),
-                () if self._policies is None else self._policies.items.values(),
+                self._network_policies(),
                 () if self._devices is None else self._devices.items.values(),
                 self._pods.items,
                 lacks_broker=not self._has_broker,
@@ -202,6 +202,9 @@ class RoutesController:
     def _report_refusal(self, name: str) -> None:
         if node := self._nodes.get("", name):
             self._events.record(node, _NOT_ROUTED, cause=text.workloads.routes_refused(size=len(self._table)))
+
+    def _network_policies(self) -> Collection[Obj]:
+        return () if self._policies is None else self._policies.items.values()
 
     def _report_closed(self, kind: str, objects: Iterable[Obj]) -> None:
         for obj in objects:
