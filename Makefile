@@ -120,15 +120,20 @@ $(VENV)/.docs: pyproject.toml constraints.txt scripts/venv.sh
 release: $(VENV)/.python ## Build the wheel, container image and checksums in build/release
 	$(BIN)/kube32-build release
 
+# For `make check`, the linters that work file by file read only the edited files.
+IS_QUICK := $(if $(filter lint,$(MAKECMDGOALS)),,$(filter check,$(MAKECMDGOALS)))
+EDITED = $(if $(IS_QUICK),$(shell $(BIN)/python -m tests.edited --files))
+FORMATTED = $(filter $(or $(EDITED),%),$(C_SOURCES))
+
 lint: $(VENV)/.test ## Check formatting, style and types
 	$(BIN)/kube32-build render types --check
 	$(BIN)/ruff check .
 	$(BIN)/ruff format --check .
 	$(BIN)/mypy
-	$(if $(filter check,$(MAKECMDGOALS)),,$(BIN)/python scripts/lint_platforms.py)
-	$(BIN)/python scripts/lint_wording.py
-	$(BIN)/python scripts/lint_new_files.py $(if $(STRICT),--strict)
-	$(if $(C_SOURCES),@$(BIN)/clang-format --dry-run -Werror $(C_SOURCES))
+	$(if $(IS_QUICK),,$(BIN)/python scripts/lint_platforms.py)
+	$(BIN)/python scripts/lint_wording.py $(EDITED)
+	$(BIN)/python scripts/lint_new_files.py $(if $(STRICT),--strict) --among $(EDITED)
+	$(if $(FORMATTED),@$(BIN)/clang-format --dry-run -Werror $(FORMATTED))
 
 format: $(VENV)/.test ## Format the sources and regenerate the contract's type stubs
 	$(BIN)/kube32-build render types

@@ -17,40 +17,40 @@ _INCLUDE = re.compile(rb'#[ \t]*include(?:_next)?[ \t]*[<"]([^>"\n]+)[>"]')
 @dataclass(frozen=True, slots=True)
 class _Source:
     digest: bytes
-    includes: tuple[str, ...]
+    includes: frozenset[str]
 
 
 class Headers:
     """Reads each file once, so create a new instance to notice edits."""
 
     def __init__(self, search_path: Sequence[str]) -> None:
-        self._search_path = search_path
+        self._search_path = [Path(folder) for folder in search_path]
         self._sources: dict[str, _Source] = {}
-        self._on_search_path: dict[str, list[str]] = {}
+        self._on_search_path: dict[str, set[str]] = {}
 
     def digest(self, file: Path) -> str:
         """Changes with the file and with each of its headers, but not with the folder of the clone."""
-        reached = {str(file)}
-        pending = [str(file)]
+        pending = {os.path.realpath(file)}
+        reached: set[str] = set()
         while pending:
-            found = set(self._source(pending.pop()).includes) - reached
-            reached |= found
-            pending += found
+            reached |= pending
+            pending = {header for path in pending for header in self._source(path).includes} - reached
         return hashlib.sha256(b"".join(sorted(self._sources[path].digest for path in reached))).hexdigest()
 
     def _source(self, path: str) -> _Source:
         if path not in self._sources:
-            content = Path(path).read_bytes()
-            includes: list[str] = []
-            for name in map(os.fsdecode, _INCLUDE.findall(content)):
-                if name not in self._on_search_path:
-                    self._on_search_path[name] = _existing(self._search_path, name)
-                includes += _existing([os.path.dirname(path)], name) + self._on_search_path[name]
-            digest = hashlib.sha256(os.fsencode(os.path.basename(path)) + content).digest()
-            self._sources[path] = _Source(digest, tuple(includes))
+            self._sources[path] = self._read(Path(path))
         return self._sources[path]
 
+    def _read(self, file: Path) -> _Source:
+        content = file.read_bytes()
+        includes: set[str] = set()
+        for name in map(os.fsdecode, _INCLUDE.findall(content)):
+            if name not in self._on_search_path:
+                self._on_search_path[name] = _existing(self._search_path, name)
+            includes |= _existing([file.parent], name) | self._on_search_path[name]
+        return _Source(hashlib.sha256(os.fsencode(file.name) + content).digest(), frozenset(includes))
 
-def _existing(folders: Sequence[str], name: str) -> list[str]:
-    candidates = (os.path.join(folder, name) for folder in folders)
-    return [os.path.realpath(path) for path in candidates if os.path.isfile(path)]
+
+def _existing(folders: Sequence[Path], name: str) -> set[str]:
+    return {os.path.realpath(folder / name) for folder in folders if (folder / name).is_file()}

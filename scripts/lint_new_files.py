@@ -11,6 +11,7 @@ import subprocess
 import sys
 import tempfile
 from concurrent.futures import ThreadPoolExecutor
+from functools import cache
 from pathlib import Path
 
 from kube32_build.generate import firmware
@@ -32,7 +33,8 @@ class Unavailable(Exception):
     """A check cannot run on this machine."""
 
 
-def new_files(among: list[Path] | None) -> list[Path]:
+@cache
+def new_files() -> list[Path]:
     """Files that the baseline does not have, including uncommitted ones. Renamed files are not new."""
     added = ["diff", "--name-only", "-z", "--diff-filter=A", "--find-renames", BASELINE]
     names: list[str] = []
@@ -41,7 +43,7 @@ def new_files(among: list[Path] | None) -> list[Path]:
         if done.returncode:
             raise Unavailable(f"this is not a git checkout that contains {BASELINE}")
         names += done.stdout.split("\0")
-    return [path for path in map(Path, names) if path.is_file() and (among is None or path in among)]
+    return [path for path in map(Path, names) if path.is_file()]
 
 
 def tool(name: str) -> str:
@@ -176,7 +178,8 @@ def main() -> int:
     failed = False
     for linter in (shellcheck, eslint, clang_tidy):
         try:
-            failed |= not linter(arguments.files or new_files(arguments.among))
+            files = arguments.files or new_files()
+            failed |= not linter([path for path in files if not arguments.among or path in arguments.among])
         except Unavailable as cause:
             print(f"{linter.__name__.replace('_', '-')} was skipped: {cause}", file=sys.stderr)
             failed |= arguments.strict

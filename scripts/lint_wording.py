@@ -49,10 +49,12 @@ def python_strings(source: str) -> Iterator[tuple[int, str]]:
             yield node.lineno, node.value
 
 
-def texts() -> Iterator[tuple[Path, int, str]]:
-    """Every text that users may read, with its file and line."""
+def texts(only: set[Path]) -> Iterator[tuple[Path, int, str]]:
+    """Every text that users may read, with its file and line. If `only` has files, the others are skipped."""
     for pattern in (*PYTHON, *CPP, *DATA, *WHOLE):
         for path in sorted(ROOT.glob(pattern)):
+            if only and path not in only:
+                continue
             source = path.read_text(encoding="utf-8")
             if pattern in PYTHON:
                 yield from ((path, number, text) for number, text in python_strings(source))
@@ -82,9 +84,12 @@ def advice(text: str) -> str:
 
 
 def main() -> int:
-    """Prints each finding as FILE:LINE, and fails if there is one."""
+    """Prints each finding as FILE:LINE, and fails if there is one. The arguments restrict the files."""
+    only = {Path(name).resolve() for name in sys.argv[1:]}
     found = [
-        f"{path.relative_to(ROOT)}:{line}: {said}" for path, line, text in texts() if (said := advice(text))
+        f"{path.relative_to(ROOT)}:{line}: {said}"
+        for path, line, text in texts(only)
+        if (said := advice(text))
     ]
     for line in found:
         print(line)

@@ -1,10 +1,12 @@
-"""Prints the unit tests that belong to the edited files, for `make check`.
+"""Prints the unit tests that belong to the edited files, for `make check`. With --files, it prints those files.
 
 The edits are the uncommitted changes or, if there are none, the last commit. `tests/unit` mirrors the sources,
 so an edit selects the nearest folder of tests. `make test` and CI do not depend on this selection.
 """
 
+import re
 import subprocess
+import sys
 from pathlib import Path, PurePosixPath
 
 ROOT = Path(__file__).parents[1]
@@ -64,5 +66,13 @@ def selection(root):
     return sorted(path for path in paths if paths.isdisjoint(path.parents))
 
 
+def linted_files(root):
+    """The edited files that are safe in a shell command. If there are none, the linters check every file."""
+    return [name for name in edited_files(root) or () if re.fullmatch(r"[\w./-]+", name)]
+
+
 if __name__ == "__main__":
-    print(*selection(ROOT))
+    if sys.argv[1:] == ["--files"]:
+        print(*linted_files(ROOT))
+    else:
+        print(*selection(ROOT))
