@@ -2,6 +2,7 @@
 
 Debian's GCC 14.2 stands in for Espressif's 14.2, and conda-forge's GCC 16 for its successors. Both compile for this
 machine, against mbedTLS 3.6. A warning that ESP-IDF would make an error fails the run.
+With ccache, a unit that was accepted is not compiled again until its sources, its flags or the compiler change.
 """
 
 import argparse
@@ -14,6 +15,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from kube32_build import debian
+from kube32_build.compile import ccache
 from kube32_build.generate import project
 from kube32_build.steps import alone
 
@@ -89,12 +91,21 @@ def units() -> list[tuple[Path, Path]]:
     return list(found.values())
 
 
-def compile_unit(command: list[str], component: Path, unit: Path) -> str:
+def compile_unit(command: list[str], environment: dict[str, str], component: Path, unit: Path) -> str:
     """The compiler's messages if it rejects the unit, or else an empty string."""
-    includes = [f"-I{component / folder}" for folder in ("include", "generated", ".")]
-    options = ["-DKUBE32_INTERPRETER_IN_IRAM=0", *includes, "-S", "-o", os.devnull]
-    done = subprocess.run([*command, *options, str(unit)], capture_output=True, text=True, check=False)
-    return "" if done.returncode == 0 else done.stderr or f"{unit}: exit code {done.returncode}"
+    includes = [f"-I{folder}" for folder in ("include", "generated", ".")]
+    # ccache needs real output files. The paths are relative, so that they are equal for all clones.
+    outputs = ["-S", "-o", f"{unit.stem}.s", "-MD", "-MF", f"{unit.stem}.d"]
+    options = ["-DKUBE32_INTERPRETER_IN_IRAM=0", *includes, *outputs, str(unit.relative_to(component))]
+    done = subprocess.run(
+        [*ccache.launcher(), *command, *options],
+        cwd=component,
+        env=environment,
+        capture_output=True,
+        text=True,
+        check=False,
+    )
+    return "" if done.returncode == 0 else f"In {component}:\n{done.stderr or f'exit code {done.returncode}'}"
 
 
 def main() -> int:
@@ -112,7 +123,9 @@ def main() -> int:
     rejected = 0
     with ThreadPoolExecutor(os.cpu_count()) as pool:
         for name, command in commands.items():
-            jobs = [pool.submit(compile_unit, [*command, *flags], *source) for source in sources]
+            version = subprocess.run([command[0], "--version"], capture_output=True, text=True, check=True)
+            environment = ccache.environment(version.stdout)
+            jobs = [pool.submit(compile_unit, [*command, *flags], environment, *source) for source in sources]
             failures = [text for job in jobs if (text := job.result())]
             print(*failures, f"{name} accepts {len(jobs) - len(failures)} of {len(jobs)} units", sep="\n")
             rejected += len(failures)
