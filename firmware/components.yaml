@@ -6,7 +6,8 @@
 # sdkconfig: ESP-IDF options. They override the defaults, and the board file overrides them.
 control-plane:
   note: API server, object store and controllers
-  sources: [src/api/*, src/controllers/*, node/control_plane*, platform/esp32s3/control_plane.cpp]
+  sources: [src/api/*, src/controllers/*, node/control_plane*, node/image_data.cpp,
+            platform/esp32s3/control_plane.cpp, platform/esp32s3/image_data.cpp]
   sdkconfig:
     # 32 for the API, 8 to kubelets, 10 for listeners and UDP, 6 for clients of pods, 8 for viewers. The 8 sockets of
     # pods take 16, because a host port also holds a waiting peer.

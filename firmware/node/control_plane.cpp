@@ -227,6 +227,10 @@ struct ControlPlane::Life {
 };
 
 async::Task<Error> ControlPlane::run(Options options, ServerOptions server) {
+    // The check precedes the kubelet, so that the previous image still finds the saved pods.
+    if (options.firmware != nullptr && options.firmware->roll_back_without_data()) {
+        co_return Error();
+    }
     for (const std::string &fault : storage_.journal().faults()) {
         machine_.report("the journal is damaged: " + fault);
     }

@@ -26,6 +26,8 @@ class Machine {
     virtual bool has_psram() const { return true; }
     // Whether its firmware has the control plane.
     virtual bool can_be_control_plane() const { return false; }
+    // Whether it has the data that only a control plane reads (node/image_data.hpp).
+    virtual bool has_image_data() { return true; }
     // Whether a control plane may start its outputs before its network. True at most once in a boot.
     virtual bool claim_early_start() { return false; }
     // The time, in seconds since 1970, for a machine that does not know it.

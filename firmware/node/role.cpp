@@ -1,6 +1,7 @@
 // Role changes.
 #include "role.hpp"
 
+#include "kube32/generated/messages_image_data.hpp"
 #include "kube32/generated/messages_roles.hpp"
 #include "kube32/platform/system.hpp"
 #include "kube32/storage/flash_files.hpp"
@@ -38,6 +39,9 @@ Error set_role(Machine &machine, std::string_view role) {
         return Error::of(ErrorKind::argument, text::roles::unknown);
     }
     Error error = is_control_plane ? check_control_plane(machine) : Error();
+    if (!error && is_control_plane && !machine.has_image_data()) {
+        error = Error::of(ErrorKind::argument, text::image_data::missing);
+    }
     if (!error && is_control_plane != wants_control_plane(machine) && machine.setting(former_role).empty()) {
         error = machine.set(former_role, stored_role(machine));
     }

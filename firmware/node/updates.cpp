@@ -4,6 +4,7 @@
 #include "kube32/base/words.hpp"
 #include "kube32/generated/board.hpp"
 #include "kube32/generated/messages.hpp"
+#include "kube32/generated/messages_image_data.hpp"
 #include "kube32/generated/messages_roles.hpp"
 #include "kube32/generated/names.hpp"
 #include "kube32/platform/system.hpp"
@@ -73,8 +74,8 @@ std::string_view image_mark() {
     return {mark.data(), mark_bytes};
 }
 
-Updates::Updates(Machine &machine, Slots &slots, Commands &commands, Trial trial)
-    : machine_(machine), slots_(slots), commands_(commands), trial_(trial) {
+Updates::Updates(Machine &machine, Slots &slots, Commands &commands, Trial trial, kubelet::ImageData *data)
+    : machine_(machine), slots_(slots), commands_(commands), trial_(trial), data_(data) {
     // Read where it lies: so it is in each image.
     state_.kind = marked(mark_kind);
     state_.running = {std::string(marked(mark_version)), slots.sha256()};
@@ -131,6 +132,18 @@ void Updates::was_told() {
 
 // --- an image comes
 
+Error Updates::open_slot(Bytes head) {
+    const std::string &node = commands_.name();
+    std::string is_for;
+    if (!slots_.fits(head, is_for)) {
+        return is_for.empty()
+                   ? Error::of(ErrorKind::argument, text::firmware::no_image, state_.kind)
+                   : Error::of(ErrorKind::argument, text::firmware::wrong_chip, is_for, node, state_.kind);
+    }
+    Error error = data_ != nullptr ? data_->vacate_slot() : Error();
+    return error ? std::move(error) : slots_.open();
+}
+
 Error Updates::begin(const kubelet::Image &image, Bytes head) {
     const std::string &node = commands_.name();
     if (hash_) {
@@ -140,18 +153,13 @@ Error Updates::begin(const kubelet::Image &image, Bytes head) {
         return Error::of(ErrorKind::conflict, text::firmware::on_trial, node,
                          static_cast<unsigned long long>(trial_.times().confirm_ms / 1000));
     }
-    std::string is_for;
-    if (!slots_.fits(head, is_for)) {
-        return is_for.empty()
-                   ? Error::of(ErrorKind::argument, text::firmware::no_image, state_.kind)
-                   : Error::of(ErrorKind::argument, text::firmware::wrong_chip, is_for, node, state_.kind);
-    }
-    Error error = slots_.open();
+    Error error = is_data(image.sha256) ? Error() : open_slot(head);
     if (!error) {
         std::array<uint8_t, 4> number{};
         platform::random(number);
         coming_ = image;
         coming_.trial = hex(number);
+        received_bytes_ = 0;
         hash_.emplace();
     }
     return error;
@@ -159,7 +167,8 @@ Error Updates::begin(const kubelet::Image &image, Bytes head) {
 
 Error Updates::write(Bytes piece) {
     hash_->update(piece);
-    return slots_.write(piece);
+    const size_t offset = std::exchange(received_bytes_, received_bytes_ + piece.size());
+    return is_data(coming_.sha256) ? data_->receive(offset, piece) : slots_.write(piece);
 }
 
 Error Updates::finish() {
@@ -168,6 +177,11 @@ Error Updates::finish() {
     if (found != coming_.sha256) {
         drop();
         return Error::of(ErrorKind::refused, text::firmware::changed, found, coming_.sha256);
+    }
+    if (is_data(found)) {
+        hash_.reset();
+        const bool is_stored = data_->place() != kubelet::ImageData::Place::missing;
+        return is_stored ? Error() : Error::of(ErrorKind::io, text::image_data::not_copied);
     }
     Error error = slots_.close();
     if (!error) {
@@ -189,8 +203,15 @@ Error Updates::finish() {
 void Updates::drop() {
     if (hash_) {
         hash_.reset();
-        slots_.drop();
+        if (!is_data(coming_.sha256)) {
+            slots_.drop();
+        }
     }
+}
+
+// During a trial the other slot has the image to go back to.
+bool Updates::work_ahead() {
+    return data_ != nullptr && !hash_ && !state_.is_on_trial && data_->return_to_slot();
 }
 
 // --- the trial
@@ -243,6 +264,19 @@ void Updates::give_up() {
                                   : words(text::firmware::never_ready,
                                           static_cast<unsigned long long>(trial_.times().confirm_ms / 1000),
                                           static_cast<unsigned long long>(trial_.times().most_ms / 60000));
+    roll_back(cause);
+}
+
+bool Updates::roll_back_without_data() {
+    const bool must_roll_back =
+        state_.is_on_trial && data_ != nullptr && data_->place() == kubelet::ImageData::Place::missing;
+    if (must_roll_back) {
+        roll_back(text::image_data::not_sent.text);
+    }
+    return must_roll_back;
+}
+
+void Updates::roll_back(std::string_view cause) {
     machine_.report(words(text::firmware::back, state_.running.version, cause));
     const std::string kept = machine_.setting(setting);
     std::string_view rest(kept);

@@ -17,16 +17,21 @@ namespace kube32::node {
 
 class Updates final : public kubelet::Firmware {
   public:
-    Updates(Machine &machine, Slots &slots, Commands &commands, Trial trial = Trial());
+    Updates(Machine &machine, Slots &slots, Commands &commands, Trial trial = Trial(),
+            kubelet::ImageData *data = nullptr);
 
     // Judges the image that runs, if it is on trial.
     async::Task<void> judge(async::Loop &loop);
+    // Does one step of the work that an update has left. It returns false if there is none now.
+    bool work_ahead();
 
     const kubelet::FirmwareState &state() const override { return state_; }
     void was_told() override;
     void listen(std::function<void()> listener) override { listener_ = std::move(listener); }
     std::string other_slot() const override { return slots_.other(); }
     uint64_t room() const override { return slots_.room(); }
+    kubelet::ImageData *data() const override { return data_; }
+    bool roll_back_without_data() override;
     Error begin(const kubelet::Image &image, Bytes head) override;
     Error write(Bytes piece) override;
     Error finish() override;
@@ -41,15 +46,19 @@ class Updates final : public kubelet::Firmware {
     bool is_unreached() const;
     void confirm();
     void give_up();
+    void roll_back(std::string_view cause);
+    Error open_slot(Bytes head);
 
     Machine &machine_;
     Slots &slots_;
     Commands &commands_;
     Trial trial_;
+    kubelet::ImageData *const data_;
     kubelet::FirmwareState state_;
     std::function<void()> listener_;
     // The image that comes.
     kubelet::Image coming_;
+    size_t received_bytes_ = 0;
     std::optional<Sha256> hash_;
 };
 

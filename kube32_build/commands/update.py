@@ -14,6 +14,7 @@ from kube32.formats import firmware_image
 from kube32.formats.firmware_image import FirmwareImage
 from kube32.operations.firmware import (
     Standing,
+    complete,
     image_of,
     pods_to_restart,
     standings,
@@ -90,6 +91,8 @@ def update_node(
             raise UserError(f"{image.path} {problem}")
         if node.sha256 == image.sha256 and not node.is_on_trial:
             print(f"{node.node}: already runs this build of {image.version}")
+            if node.is_ready and not dry_run:
+                await complete(cluster, node, image, print)
             return 0
         if why := why_not(node, image, older=older):
             raise UserError(why, 1)
@@ -116,13 +119,15 @@ def _given(source: str | Path | None, sha256: str) -> FirmwareImage | None:
     slots = {one.offset for one in found.partitions if one.type == 0}
     for part, content in found.parts:
         if part.offset in slots:
-            return firmware_image.parse(part.path, content)
+            image = firmware_image.parse(part.path, content)
+            return firmware_image.with_data(image, (other for _, other in found.parts))
     raise UserError(f"{source} contains no application image for an OTA slot")
 
 
 def _signed(image: FirmwareImage, key: SigningKey) -> FirmwareImage:
     """The image with the key's signature; its file does not change. Raises UserError."""
-    return firmware_image.parse(image.path, signing.signed(image.content, key, image.path))
+    signed = firmware_image.parse(image.path, signing.signed(image.content, key, image.path))
+    return firmware_image.with_data(signed, [image.data])
 
 
 def _is_archive(source: Location) -> bool:

@@ -8,7 +8,7 @@ import orjson
 from kube32.api.admission import mistakes, no_effect
 from kube32.contract import NAMES, admission, devices, mqtt
 from kube32.model import events
-from kube32_build.generate import delta
+from kube32_build.generate import image_data
 from kube32_build.generate.api_tables import word_list
 
 HEADERS = ("admission.hpp", "devices.hpp", "mqtt.hpp")
@@ -18,9 +18,8 @@ def context() -> dict[str, Any]:
     """The variables of the templates in HEADERS."""
     return {
         "admission": admission,
-        "driver_tree": lambda: delta.encode_as_tree(
-            {name: devices.driver_module(name) for name in devices.DRIVERS}
-        ),
+        "driver_tree": image_data.driver_tree(),
+        "image_data": image_data.build(),
         "devices": devices,
         "events": events,
         "mqtt": mqtt,

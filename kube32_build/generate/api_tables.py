@@ -10,8 +10,9 @@ from kube32.api.schema.schemas import Field, Type, shapes
 from kube32.boards.catalog import Board
 from kube32.contract import ABI, limits_for
 from kube32.contract.data import load
+from kube32.formats.firmware_image import DATA_SLOT_OFFSET
 from kube32.model.footprint import ANY_NODE, ceilings, profiles_by_pods
-from kube32_build.generate import documents
+from kube32_build.generate import documents, image_data
 
 HEADERS = (
     "kinds.hpp",
@@ -20,6 +21,7 @@ HEADERS = (
     "schemas.inc",
     "columns.inc",
     "served_documents.inc",
+    "image_data.inc",
     "migration.hpp",
     "workloads.hpp",
 )
@@ -61,6 +63,9 @@ def context(board: Board) -> dict[str, Any]:
         "field_selectors": load("resources.yaml")["field_selectors"],
         "documents": documents.embedded("esp-idf/xtensa" if board.is_esp else None),
         "document_base": documents.base(),
+        "image_data": image_data.build(),
+        "is_data_separate": board.is_esp,
+        "data_slot_offset": DATA_SLOT_OFFSET,
         "scalars": [_scalar(name) for name in scalars.GO_TYPES],
         "go_types": scalars.GO_TYPES.values(),
         "zeros": [scalars.ZEROS.get(name) for name in scalars.GO_TYPES],

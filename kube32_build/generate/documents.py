@@ -33,7 +33,7 @@ class Embedded:
     """A document. `etag` is that of its uncompressed content, and `body` is what the firmware sends.
 
     `segments` is what it stores: consecutive parts of a gzip body, which documents may share, or else the
-    body's delta from `base()`.
+    body's delta from `base()`. /version has no segments, because the image itself holds its body.
     """
 
     path: str
@@ -54,7 +54,7 @@ def catalog() -> Catalog:
 def embedded(platform: str | None) -> list[Embedded]:
     """All documents. `platform` is shown by /version; None is this machine."""
     version = document(discovery.version_info() | ({"platform": platform} if platform else {}))
-    return [_plain("/version", _JSON, version.body), *_of_kinds()]
+    return [Embedded("/version", _JSON, version.etag, version.body), *of_kinds()]
 
 
 @cache
@@ -77,7 +77,8 @@ def grants_by_group() -> str:
 
 
 @cache
-def _of_kinds() -> tuple[Embedded, ...]:
+def of_kinds() -> tuple[Embedded, ...]:
+    """All documents but /version."""
     return (*_discovery(), *_openapi())
 
 

@@ -13,9 +13,10 @@ from pathlib import Path, PurePosixPath
 
 from kube32 import __version__, caches
 from kube32.boards.catalog import Board
-from kube32.boards.components import all_components, is_selected
+from kube32.boards.components import CONTROL_PLANE, all_components, is_selected
 from kube32.console.errors import UserError
 from kube32.contract import paths
+from kube32.formats.firmware_image import DATA_FILE, DATA_SLOT_OFFSET
 from kube32.system.disk import write_atomic
 from kube32_build import folders
 from kube32_build.generate import board_conflicts, firmware, link_order, partitions, pins, tcp
@@ -37,6 +38,7 @@ TEMPLATES = (
     "components/kube32/CMakeLists.txt",
     "components/kube32/order.lf",
 )
+_DATA_SCRIPT = "flash_data.py"
 # What the firmware's sources are in: compiled, or only included.
 FOLDERS = ("include", "src", "node", "platform/common", "platform/mbedtls", "platform/esp32s3")
 PLATFORMIO_BOARDS = {"esp32s3": "esp32-s3-devkitc-1", "esp32": "esp32dev"}
@@ -110,6 +112,11 @@ def files(board: Board, with_sources: bool = True) -> dict[str, bytes]:
     jinja, facts = environment(), _facts(board)
     found = {name: jinja.get_template(f"project/{name}.j2").render(**facts).encode() for name in TEMPLATES}
     found["partitions.csv"] = partitions.for_esp_idf(board.partition_table)
+    if CONTROL_PLANE in board.components:
+        from kube32_build.generate import image_data  # slow to import, and most commands render nothing
+
+        found[DATA_FILE] = image_data.build().content
+        found[_DATA_SCRIPT] = jinja.get_template(f"project/{_DATA_SCRIPT}.j2").render(**facts).encode()
     found[f"{COMPONENT}/flags.cmake"] = (SOURCES / "flags.cmake").read_bytes()
     for name, sources in _unity_files(board).items():
         includes = "".join(f'#include "../{source}"\n' for source in sources)
@@ -187,6 +194,7 @@ def _facts(board: Board) -> dict[str, object]:
         "tcp": tcp.receive_limits(board),
         "descriptors": _descriptors(board),
         "pins": pins,
+        "data": _data_facts(board),
         "platformio_board": PLATFORMIO_BOARDS[board.chip],
         "flash_mb": board.flash_bytes >> 20,
         "always_internal_bytes": ALWAYS_INTERNAL_BYTES,
@@ -197,6 +205,14 @@ def _facts(board: Board) -> dict[str, object]:
         },
         "options": {name: _option(value) for name, value in sorted(board.sdkconfig.items())},
     }
+
+
+def _data_facts(board: Board) -> dict[str, str]:
+    """How the build tools flash the image's data file; empty if the image has none."""
+    if CONTROL_PLANE not in board.components:
+        return {}
+    slot = next(one for one in partitions.of_board(board) if one.kind == "app, ota_1")
+    return {"file": DATA_FILE, "offset": hex(slot.offset + DATA_SLOT_OFFSET), "script": _DATA_SCRIPT}
 
 
 def _descriptors(board: Board) -> int:

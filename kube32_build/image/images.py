@@ -112,7 +112,7 @@ def _of_platformio(board: Board, built: Path) -> list[Part]:
         offsets = {
             one.kind: one.offset for one in partitions.from_binary((built / "partitions.bin").read_bytes())
         }
-        if not {"data, ota", "app, ota_0"} <= offsets.keys():
+        if not {"data, ota", "app, ota_0", "app, ota_1"} <= offsets.keys():
             raise UserError(f"{built / 'partitions.bin'} is not a partition table with OTA slots")
         files = {
             "bootloader": ("bootloader.bin", BOOTLOADER_AT[board.chip]),
@@ -120,6 +120,9 @@ def _of_platformio(board: Board, built: Path) -> list[Part]:
             "ota_data_initial": ("ota_data_initial.bin", offsets["data, ota"]),
             "kube32": ("firmware.bin", offsets["app, ota_0"]),
         }
+        if firmware_image.data_sha256((built / "firmware.bin").read_bytes()):
+            data_offset = offsets["app, ota_1"] + firmware_image.DATA_SLOT_OFFSET
+            files[Path(firmware_image.DATA_FILE).stem] = (firmware_image.DATA_FILE, data_offset)
         return [
             Part(name, offset, built / file, hashlib.sha256((built / file).read_bytes()).hexdigest())
             for name, (file, offset) in files.items()
@@ -184,6 +187,19 @@ def check(board: Board, contents: dict[Part, bytes]) -> None:
             raise UserError(
                 f"{part.path} has {len(content)} bytes, which exceeds its partition {slot.name} by {more} bytes"
             )
+        if part in programs:
+            _check_data(part, contents, slots)
+
+
+def _check_data(program: Part, contents: dict[Part, bytes], slots: dict[int, Partition]) -> None:
+    """Raises UserError unless the data file that the program names goes into another slot."""
+    wanted = firmware_image.data_sha256(contents[program])
+    offsets = {offset + firmware_image.DATA_SLOT_OFFSET for offset in slots if offset != program.offset}
+    if wanted and not any(part.sha256 == wanted and part.offset in offsets for part in contents):
+        raise UserError(
+            f"{program.path} needs the {firmware_image.DATA_FILE} of the same build in the other OTA slot, "
+            "but the list of files to flash does not have it there"
+        )
 
 
 def _merged(contents: dict[Part, bytes], least: int) -> bytes:

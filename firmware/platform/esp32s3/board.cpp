@@ -11,6 +11,7 @@
 #include "flash_clock.hpp"
 #include "hardware.hpp"
 #include "heap.hpp"
+#include "image_data.hpp"
 #include "link_ports.hpp"
 #include "native_code.hpp"
 #include "network.hpp"
@@ -56,6 +57,7 @@ namespace {
 
 constexpr uint16_t kubelet_port = 7000;
 constexpr uint32_t beat_ms = 500;
+constexpr uint32_t between_sectors_ms = 50;
 constexpr const char *node_task = "k32_node";
 constexpr std::string_view access_point_setting = "wifi_last_ap";
 constexpr std::string_view seal_key_setting = "code_seal_key";
@@ -105,6 +107,13 @@ std::string node_address() {
     return is_linked ? std::string(usb_link::address) : own_address();
 }
 
+kubelet::ImageData *image_data_if_any() {
+    if constexpr (has_control_plane) {
+        return &image_data();
+    }
+    return nullptr;
+}
+
 class Chip final : public node::Machine, node::Supervisor::System {
   public:
     Chip()
@@ -129,6 +138,10 @@ class Chip final : public node::Machine, node::Supervisor::System {
     }
     bool has_psram() const override { return platform::has_external_ram(); }
     bool can_be_control_plane() const override { return has_control_plane; }
+    bool has_image_data() override {
+        kubelet::ImageData *const data = image_data_if_any();
+        return data != nullptr && data->place() != kubelet::ImageData::Place::missing;
+    }
     bool claim_early_start() override { return supervisor_.claim_early_start(); }
     void set_clock(uint64_t seconds) override {
         const timeval now{time_t(seconds), 0};
@@ -167,7 +180,8 @@ class Chip final : public node::Machine, node::Supervisor::System {
 };
 
 // Shows that the loop turns, and uses its idle time.
-async::Task<void> beat(async::Loop &loop, node::Supervisor &supervisor, node::Commands &commands) {
+async::Task<void> beat(async::Loop &loop, node::Supervisor &supervisor, node::Commands &commands,
+                       node::Updates &updates) {
     const node::Techniques configured = configured_switches();
     while (true) {
         supervisor.heartbeat();
@@ -177,6 +191,10 @@ async::Task<void> beat(async::Loop &loop, node::Supervisor &supervisor, node::Co
         }
         if (platform::boot_ms() >= limits::node_offline_start_ms) { // an erase would delay the first pods
             work_ahead();
+            while (updates.work_ahead()) {
+                supervisor.heartbeat();
+                co_await loop.sleep(between_sectors_ms);
+            }
         }
         write_console(commands.improv().poll(loop.now_ms()));
         if (!commands.improv().is_trying()) { // a restart would lose the new credentials
@@ -253,7 +271,7 @@ void live(void *argument) {
     const auto link = is_linked ? node::open_link(loop, chip) : nullptr;
     serve_console(loop, commands);
     AppSlots slots;
-    node::Updates updates(chip, slots, commands);
+    node::Updates updates(chip, slots, commands, node::Trial(), image_data_if_any());
     node::Options told = options();
     told.is_safe_boot = chip.supervisor().is_safe_boot();
     told.firmware = &updates;
@@ -264,7 +282,7 @@ void live(void *argument) {
     told.card = start_card(loop, *told.hardware);
     chip.supervisor().hold_network(); // until the role has turned off the strips
     async::Tasks background(loop);
-    background.spawn(beat(loop, chip.supervisor(), commands));
+    background.spawn(beat(loop, chip.supervisor(), commands, updates));
     background.spawn(updates.judge(loop));
     loop.run(run_role(loop, std::move(told), chip, commands));
     if (link != nullptr) {

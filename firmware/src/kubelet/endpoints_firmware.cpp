@@ -13,6 +13,7 @@
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/messages_fit.hpp"
+#include "kube32/generated/messages_image_data.hpp"
 #include "kube32/generated/names.hpp"
 #include "kube32/json/text.hpp"
 #include "kube32/net/hmac.hpp"
@@ -66,7 +67,14 @@ std::string unknown_pod_in(std::string_view list, const Registry &registry) {
 
 // Why the pods that are not in `restarted` cannot all be saved; empty if they can.
 std::string why_unsaved(Node &node, const Registry &registry, std::string_view restarted) {
-    const SavingSpace space = check_saving_space(registry, node.modules, restarted);
+    constexpr size_t sector_bytes = 4096;
+    ImageData *const data = node.firmware->data();
+    const size_t data_bytes = data != nullptr ? data->bytes_to_vacate() : 0;
+    const size_t reserved_bytes = (data_bytes + sector_bytes - 1) / sector_bytes * sector_bytes;
+    const SavingSpace space = check_saving_space(registry, node.modules, restarted, reserved_bytes);
+    if (platform::free_file_bytes() < reserved_bytes) {
+        return words(text::image_data::no_space, uint64_t(reserved_bytes), node.facts.name);
+    }
     if (space.excess.empty()) {
         return {};
     }
@@ -104,6 +112,10 @@ async::Task<void> Endpoints::tell_firmware(net::Exchange &exchange) {
     text.put("slot", state.slot);
     if (!state.signing_key.empty()) {
         text.put("signingKey", state.signing_key);
+    }
+    if (ImageData *const data = node_.firmware->data()) {
+        constexpr std::array<std::string_view, 3> places{"missing", "slot", "file"};
+        text.put("data", places[size_t(data->place())]);
     }
     text.json.name("onTrial");
     text.json.boolean(state.is_on_trial);
@@ -167,7 +179,8 @@ async::Task<bool> Endpoints::try_firmware(Request &request) {
     }();
     const std::string restarted = net::parameter(request.query, "restart").value_or("");
     const std::string unknown = unknown_pod_in(restarted, registry_);
-    const std::string unsaved = why_unsaved(node_, registry_, restarted);
+    const bool is_data = firmware.is_data(image.sha256);
+    const std::string unsaved = is_data ? std::string() : why_unsaved(node_, registry_, restarted);
     if (!is_signed(exchange, image.sha256)) {
         // Not within the call: GCC 12 destroys one of two such temporaries twice.
         std::string why = words(text::firmware::unsigned_, name);
@@ -185,7 +198,7 @@ async::Task<bool> Endpoints::try_firmware(Request &request) {
                               static_cast<unsigned long long>(firmware.room())));
     } else if (!unknown.empty()) {
         co_await refuse(exchange, "BadRequest", words(text::fit::restart_unknown, unknown, name));
-    } else if (!moving.empty()) {
+    } else if (!moving.empty() && !is_data) {
         co_await refuse(exchange, "Conflict", words(text::firmware::moving, moving));
     } else if (!unsaved.empty()) {
         co_await refuse(exchange, "InsufficientStorage", unsaved);
@@ -197,10 +210,14 @@ async::Task<bool> Endpoints::try_firmware(Request &request) {
             co_await refuse(exchange, reason_of(error), std::string(error.text()));
             co_return false;
         }
-        node_.restarted_pods = restarted;
+        if (!is_data) {
+            node_.restarted_pods = restarted;
+        }
         co_await exchange.answer(200, json_type, R"({"slot":")" + firmware.other_slot() + R"("})");
-        node_.events.tell_of_node(events::FirmwareUpdating, image.version, firmware.other_slot());
-        firmware.start_anew();
+        if (!is_data) {
+            node_.events.tell_of_node(events::FirmwareUpdating, image.version, firmware.other_slot());
+            firmware.start_anew();
+        }
         co_return true;
     }
     co_return false;

@@ -56,6 +56,16 @@ bool fit_in_gaps(const std::vector<SavedFile> &files, std::vector<uint64_t> gaps
     return true;
 }
 
+// The gaps that remain once a file of `reserved_bytes` has been written.
+std::optional<std::vector<uint64_t>> gaps_beside(uint64_t reserved_bytes) {
+    std::optional<std::vector<uint64_t>> gaps = platform::free_file_gaps();
+    if (gaps && !gaps->empty()) {
+        uint64_t &largest = *std::ranges::max_element(*gaps);
+        largest -= std::min(largest, reserved_bytes);
+    }
+    return gaps;
+}
+
 } // namespace
 
 std::vector<PodPtr> in_saving_order(const Registry &registry) {
@@ -74,11 +84,14 @@ bool is_listed(const PodWorker &pod, std::string_view list) {
     return contains("," + std::string(list) + ",", "," + qualified_name(pod) + ",");
 }
 
-SavingSpace check_saving_space(const Registry &registry, Modules &modules, std::string_view skipped) {
+SavingSpace check_saving_space(const Registry &registry, Modules &modules, std::string_view skipped,
+                               uint64_t reserved_bytes) {
     std::vector<SavedFile> files = files_to_save(registry, skipped);
-    std::optional<std::vector<uint64_t>> gaps = platform::free_file_gaps();
-    if (gaps && !fit_in_gaps(files, *gaps) && modules.make_room()) {
-        gaps = platform::free_file_gaps();
+    std::optional<std::vector<uint64_t>> gaps = gaps_beside(reserved_bytes);
+    const bool is_short =
+        gaps && (platform::free_file_bytes() < reserved_bytes || !fit_in_gaps(files, *gaps));
+    if (is_short && modules.make_room()) {
+        gaps = gaps_beside(reserved_bytes);
     }
     SavingSpace space;
     if (!gaps) {

@@ -17,8 +17,10 @@ struct SavingSpace {
 };
 
 // `skipped` has the NAMESPACE/NAME of the pods that will not be saved, with commas between them. If the flash
-// is too full, modules that no pod uses are deleted first.
-SavingSpace check_saving_space(const Registry &registry, Modules &modules, std::string_view skipped);
+// is too full, modules that no pod uses are deleted first. A file of `reserved_bytes` is written before the
+// pods are saved.
+SavingSpace check_saving_space(const Registry &registry, Modules &modules, std::string_view skipped,
+                               uint64_t reserved_bytes = 0);
 
 // The order in which a node that stops saves its pods. Drivers come last, because a pod's running call would
 // wait for a frozen Device, and fail or miss its own freeze.

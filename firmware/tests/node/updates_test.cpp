@@ -9,13 +9,12 @@
 #include "../../src/kubelet/endpoints.hpp"
 #include "../testing.hpp"
 #include "lone_node.hpp"
+#include "two_slots.hpp"
 
 #include "kube32/base/memory.hpp"
 #include "kube32/net/client.hpp"
 #include "kube32/net/hmac.hpp"
 #include "kube32/platform/heap.hpp"
-
-#include <map>
 
 using namespace kube32;
 using namespace kube32::tests;
@@ -26,82 +25,8 @@ namespace {
 constexpr uint64_t confirm_ms = limits::board_confirm_ms;
 constexpr uint64_t most_ms = limits::board_trial_ms;
 
-class UpdateDesk final : public node::Machine {
-  public:
-    std::string setting(std::string_view name) const override {
-        const auto found = kept.find(std::string(name));
-        return found == kept.end() ? std::string() : found->second;
-    }
-    Error set(std::string_view name, std::string_view value) override {
-        if (is_full && !value.empty()) {
-            return Error(ErrorKind::io, "No space left on device");
-        }
-        kept[std::string(name)] = value;
-        return {};
-    }
-    std::string address(const net::Place &) const override { return {}; }
-    kubelet::Facts facts(std::string_view) const override { return {}; }
-    void is_ready(const node::Options &, uint16_t) override {}
-    void tell(std::string_view) override {}
-    int stops() const override { return 0; }
-
-    std::map<std::string, std::string> kept;
-    bool is_full = false;
-};
-
-// A machine with two slots. `reset` does what its bootloader would.
-class Machine final : public node::Slots {
-  public:
-    std::string running() const override { return now == 0 ? "a" : "b"; }
-    std::string other() const override { return now == 0 ? "b" : "a"; }
-    uint64_t room() const override { return 1000; }
-    std::string sha256() const override { return digest(slots[now]); }
-    bool is_on_trial() const override { return on_trial; }
-    std::string cause() const override { return crash; }
-    bool fits(Bytes head, std::string &is_for) const override {
-        is_for = head[0] == 'x' ? "another chip" : "";
-        return head[0] == 'k';
-    }
-    Error open() override {
-        slots[1 - now].clear();
-        return {};
-    }
-    Error write(Bytes piece) override {
-        slots[1 - now] += as_text(piece);
-        return {};
-    }
-    Error close() override { return {}; }
-    void drop() override { slots[1 - now].clear(); }
-    Error choose() override {
-        is_chosen = true;
-        return {};
-    }
-    Error confirm() override {
-        on_trial = false;
-        return {};
-    }
-    void give_up() override {}
-
-    void reset() {
-        now = is_chosen || on_trial ? 1 - now : now;
-        on_trial = is_chosen;
-        is_chosen = false;
-    }
-    static std::string digest(const std::string &image) {
-        Sha256 hash;
-        hash.update(as_bytes(image));
-        return hex(*hash.finish());
-    }
-
-    std::string slots[2] = {"k-one", ""};
-    int now = 0;
-    bool is_chosen = false;
-    bool on_trial = false;
-    std::string crash;
-};
-
 struct Life {
-    Life(UpdateDesk &desk, Machine &machine) : commands(desk), updates(desk, machine, commands) {
+    Life(UpdateDesk &desk, TwoSlots &machine) : commands(desk), updates(desk, machine, commands) {
         commands.note_name("board-7");
     }
     Error install(const std::string &image, const std::string &sha256) {
@@ -129,7 +54,7 @@ async::Task<std::string> sent(async::Loop &loop, uint16_t port, std::string imag
         co_await response->read_all(state, 4096);
     }
     const std::string challenge = (*client::Object::read(std::move(state)))["challenge"].text();
-    const std::string digest = Machine::digest(image);
+    const std::string digest = TwoSlots::digest(image);
     const std::string signature = net::hmac_sha256("key", challenge + "\n" + digest);
     const std::string target = "/firmware?version=v9.0.0&sha256=" + digest;
     const net::Header headers[] = {proof, {names::header_signature, signature}};
@@ -171,33 +96,33 @@ TEST_CASE("new firmware that does not get Ready is given up, not one that is at 
 
 TEST_CASE("an image is started when it is the one that was said, and no second one meanwhile") {
     UpdateDesk desk;
-    Machine machine;
+    TwoSlots machine;
     Life life(desk, machine);
     const std::string two = "k-two";
-    Error error = life.install(two, Machine::digest("k-three"));
+    Error error = life.install(two, TwoSlots::digest("k-three"));
     CHECK(error.kind() == ErrorKind::refused);
     CHECK(!machine.is_chosen);
-    CHECK(life.install("x-two", Machine::digest("x-two")).kind() == ErrorKind::argument);
+    CHECK(life.install("x-two", TwoSlots::digest("x-two")).kind() == ErrorKind::argument);
     CHECK(life.install("no program", "").kind() == ErrorKind::argument);
-    REQUIRE(!life.updates.begin({"v9.0.0", Machine::digest(two)}, as_bytes(two)));
+    REQUIRE(!life.updates.begin({"v9.0.0", TwoSlots::digest(two)}, as_bytes(two)));
     CHECK(life.updates.begin({"v9.0.0", ""}, as_bytes(two)).kind() == ErrorKind::conflict);
     life.updates.drop(); // its sender has gone
-    REQUIRE(!life.install(two, Machine::digest(two)));
+    REQUIRE(!life.install(two, TwoSlots::digest(two)));
     CHECK(machine.is_chosen);
-    CHECK(life.install(two, Machine::digest(two)).kind() == ErrorKind::conflict);
+    CHECK(life.install(two, TwoSlots::digest(two)).kind() == ErrorKind::conflict);
 }
 
 TEST_CASE("after a reset on trial the old firmware runs, and says once what became of the new one") {
     UpdateDesk desk;
-    Machine machine;
+    TwoSlots machine;
     const std::string two = "k-two";
-    REQUIRE(!Life(desk, machine).install(two, Machine::digest(two)));
+    REQUIRE(!Life(desk, machine).install(two, TwoSlots::digest(two)));
     machine.reset();
     {
         Life trial(desk, machine);
         CHECK(trial.updates.state().is_on_trial);
         CHECK(trial.updates.state().slot == "b");
-        CHECK(trial.install(two, Machine::digest(two)).kind() == ErrorKind::conflict);
+        CHECK(trial.install(two, TwoSlots::digest(two)).kind() == ErrorKind::conflict);
     }
     machine.reset();
     machine.crash = "it crashed";
@@ -207,7 +132,7 @@ TEST_CASE("after a reset on trial the old firmware runs, and says once what beca
         CHECK(state.slot == "a");
         CHECK(state.news == News::is_given_up);
         CHECK(state.failed.version == "v9.0.0");
-        CHECK(state.failed.sha256 == Machine::digest(two));
+        CHECK(state.failed.sha256 == TwoSlots::digest(two));
         CHECK(state.cause == "it crashed");
         old.updates.was_told();
     }
@@ -220,21 +145,21 @@ TEST_CASE("after a reset on trial the old firmware runs, and says once what beca
 
 TEST_CASE("firmware is not tried if the node could not tell later that it was given up") {
     UpdateDesk desk;
-    Machine machine;
+    TwoSlots machine;
     Life life(desk, machine);
     const std::string two = "k-two";
     desk.is_full = true;
-    const Error error = life.install(two, Machine::digest(two));
+    const Error error = life.install(two, TwoSlots::digest(two));
     CHECK(error.text().find("keeps its current firmware: No space left on device") != std::string_view::npos);
     CHECK(!machine.is_chosen);
     desk.is_full = false;
-    CHECK(!life.install(two, Machine::digest(two)));
+    CHECK(!life.install(two, TwoSlots::digest(two)));
     CHECK(machine.is_chosen);
 }
 
 TEST_CASE("firmware is not taken while a pod moves away") {
     UpdateDesk desk;
-    Machine machine;
+    TwoSlots machine;
     Life life(desk, machine);
     kubelet::testing::World world;
     kubelet::testing::LoneNode here(world);
@@ -261,7 +186,7 @@ TEST_CASE("firmware is not taken while a pod moves away") {
 TEST_CASE("an update is refused for as long as the heap is too full for it" *
           doctest::test_suite(kube32::tests::needs_counted_heap)) {
     UpdateDesk desk;
-    Machine machine;
+    TwoSlots machine;
     Life life(desk, machine);
     kubelet::testing::World world;
     kubelet::testing::LoneNode here(world);

@@ -636,6 +636,18 @@ class Identity:
     def name_taken(self, *, name: object) -> str:
         """a worker has joined as node \"{name}\": give the control plane another name"""
 
+class ImageData:
+    def missing(self) -> str:
+        """the board lacks its firmware's data file; install this firmware again with kube32-build update or flash"""
+    def not_sent(self) -> str:
+        """its data file was not sent; install it with kube32-build update of its own release"""
+    def no_space(self, *, bytes: object, node: object) -> str:
+        """the update needs {bytes} free bytes in the flash of node {node}; delete unused Modules or workloads"""
+    def too_long(self) -> str:
+        """the upload is longer than the firmware's data file"""
+    def not_copied(self) -> str:
+        """the node could not verify the copy of its firmware's data file, and keeps its current firmware"""
+
 class Links:
     def roaming(self) -> str:
         """switching to a stronger access point"""
@@ -2814,6 +2826,7 @@ class Texts:
     fit: Fit
     hardware: Hardware
     identity: Identity
+    image_data: ImageData
     links: Links
     migration: Migration
     mistakes: Mistakes

@@ -2,11 +2,13 @@
 
 Each image has a line in it that says so: K32_FIRMWARE:kind=esp32s3;version=v0.1.0;
 Newer ones also name their board file and its components: K32_IMAGE:board=devkit;components=control-plane;
+A chip's image with the control plane also names its data file: K32_DATA:sha256=...;
 """
 
 import hashlib
 import re
-from dataclasses import dataclass, field
+from collections.abc import Iterable
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from kube32.console.errors import UserError
@@ -14,7 +16,12 @@ from kube32.formats.text_files import TextError, read_bounded
 
 MAX_BYTES = 128 << 20
 """The largest flash that a board can have."""
+DATA_FILE = "kube32-data.bin"
+"""The file beside an image that has its API documents and built-in drivers."""
+DATA_SLOT_OFFSET = 0x1000
+"""Where a chip keeps that file in its inactive OTA slot. The slot's first sector is left to images."""
 
+_DATA_MARK = re.compile(rb"K32_DATA:sha256=([0-9a-f]{64});")
 _MARK = re.compile(rb"K32_FIRMWARE:kind=([a-z0-9-]{1,32});version=([\x21-\x3a\x3c-\x7e]{1,32});")
 _CONTENTS = re.compile(rb"K32_IMAGE:board=([\w-]{1,255});components=([\w,-]{0,1024});")
 # A program for a chip begins with the first, and has the second behind its headers.
@@ -35,17 +42,48 @@ class FirmwareImage:
     content: bytes = field(repr=False)
     board: str = ""
     components: tuple[str, ...] = ()
+    data: bytes = field(default=b"", repr=False)
+    """The content of its data file; empty if the image needs none."""
 
 
 def read(path: Path) -> FirmwareImage:
     """Returns the image in a file. Raises UserError."""
+    return parse(path, _content_of(path))
+
+
+def read_with_data(path: Path) -> FirmwareImage:
+    """Returns the image in a file, with the data file beside it if it needs one. Raises UserError."""
+    beside = filter(Path.is_file, [path.with_name(DATA_FILE)])
+    return with_data(read(path), map(_content_of, beside))
+
+
+def _content_of(path: Path) -> bytes:
     try:
-        content = read_bounded(path, MAX_BYTES)
+        return read_bounded(path, MAX_BYTES)
     except TextError as error:
         raise UserError(f"{path} is not a firmware image: {error}") from None
     except OSError as error:
         raise UserError(f"cannot be read: {error.strerror}", file=path) from None
-    return parse(path, content)
+
+
+def data_sha256(content: bytes) -> str:
+    """The SHA-256 of the data file that an image needs; "" if it needs none."""
+    found = _DATA_MARK.search(content)
+    return found[1].decode() if found else ""
+
+
+def with_data(image: FirmwareImage, candidates: Iterable[bytes]) -> FirmwareImage:
+    """The image with the candidate that is its data file. Raises UserError if it needs one and none matches."""
+    wanted = data_sha256(image.content)
+    if not wanted:
+        return image
+    for data in candidates:
+        if hashlib.sha256(data).hexdigest() == wanted:
+            return replace(image, data=data)
+    raise UserError(
+        f"{image.path} needs the {DATA_FILE} of the same build beside it, which is missing, damaged or from "
+        "another build"
+    )
 
 
 def parse(path: Path, content: bytes) -> FirmwareImage:

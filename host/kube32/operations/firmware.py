@@ -6,23 +6,21 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from http import HTTPStatus
 from pathlib import Path
-from urllib.parse import quote
 
 from kube32.boards.components import CONTROL_PLANE
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
 from kube32.client.transport import TransportError
 from kube32.console.errors import UserError
-from kube32.contract import CONSTANTS, KUBELET, NAMES, resource_of
-from kube32.formats.firmware_image import FirmwareImage, is_older, read
+from kube32.contract import CONSTANTS, NAMES
+from kube32.formats.firmware_image import FirmwareImage, is_older, read_with_data
 from kube32.model.objects import Obj, node_of
 from kube32.model.releases import is_behind
+from kube32.operations import firmware_data
 
 Tell = Callable[[str], None]
 
 _LOOK_S = 0.5
-# A board takes a while to write its flash, and says nothing meanwhile.
-_SEND_S = 600
 _SEND_ATTEMPTS = 4
 _RESEND_S = 2
 # Beyond the trial: pods leave before the restart, and the old firmware has to come back and join.
@@ -74,8 +72,8 @@ class Standing:
 
 
 def image_of(path: Path) -> FirmwareImage:
-    """The image in a file. Raises UserError."""
-    return read(path)
+    """The image in a file, with its data file. Raises UserError."""
+    return read_with_data(path)
 
 
 async def standings(cluster: Cluster, names: Sequence[str] = (), selector: str = "") -> list[Standing]:
@@ -148,48 +146,52 @@ async def update(
     size = f"{len(image.content):,} bytes"
     again = "another build of " if image.version == node.version else ""
     tell(f"{node.node}: running {node.version}; sending {again}{image.version}, {size}")
+    has_module = node.is_control_plane and bool(image.data)
+    if has_module:
+        await firmware_data.store_module(cluster, node.node, image)
     try:
-        await _send(cluster, node.node, image, tell, restart)
+        await _send(cluster, node, image, tell, restart)
         tell(f"{node.node}: image written; the node is saving its pods and rebooting")
         await _confirmed(cluster, node, image, tell)
     except asyncio.CancelledError:  # Ctrl-C ends only the waiting
         tell(
             f"{node.node}: the update continues if the whole image arrived; check with kube32-cli firmware status"
+            + (", and then run this command again to complete it" if image.data else "")
         )
         raise
+    except UserError:
+        if has_module:
+            await firmware_data.delete_module(cluster, node.node)
+        raise
+    await firmware_data.complete(cluster, node.node, image, is_control_plane=node.is_control_plane)
     tell(f"{node.node}: {image.version} is verified")
 
 
+async def complete(cluster: Cluster, node: Standing, image: FirmwareImage, tell: Tell) -> None:
+    """Does what an interrupted update has left undone on a node that runs the image. Raises UserError."""
+    if await firmware_data.complete(cluster, node.node, image, is_control_plane=node.is_control_plane):
+        tell(f"{node.node}: the firmware's data file was missing, and is stored now")
+
+
 async def _send(
-    cluster: Cluster, node: str, image: FirmwareImage, tell: Tell, restart: Sequence[str] = ()
+    cluster: Cluster, node: Standing, image: FirmwareImage, tell: Tell, restart: Sequence[str] = ()
 ) -> None:
     """Uploads the image. Retries if the node lacks capacity, because requests can fill its heap for a moment."""
     for attempts_left in reversed(range(_SEND_ATTEMPTS)):
         try:
-            await _upload(cluster, node, image, restart)
+            await firmware_data.put(
+                cluster, node.node, image.content, version=image.version, restart=",".join(restart) or None
+            )
             return
         except ApiError as error:
-            if error.code != HTTPStatus.INSUFFICIENT_STORAGE or not attempts_left:
-                raise UserError(error.message or str(error), 1) from None
-            tell(f"{node}: the update was refused ({error}); retrying in {_RESEND_S} s")
+            is_full = error.code == HTTPStatus.INSUFFICIENT_STORAGE
+            if not is_full or not attempts_left:
+                problem = error.message or str(error)
+                if is_full and node.is_control_plane and image.data:
+                    problem += await firmware_data.what_to_free(cluster, image)
+                raise UserError(problem, 1) from None
+            tell(f"{node.node}: the update was refused ({error}); retrying in {_RESEND_S} s")
         await asyncio.sleep(_RESEND_S)
-
-
-async def _upload(cluster: Cluster, node: str, image: FirmwareImage, restart: Sequence[str]) -> None:
-    path = resource_of("Node").object_path("", quote(node, safe=""), "proxy") + KUBELET["firmware"].path()
-    headers = {"Content-Type": "application/octet-stream", "Content-Length": str(len(image.content))}
-    response = await cluster.client.raw(
-        "PUT",
-        path,
-        query=KUBELET["firmware"].query(
-            sha256=image.sha256, version=image.version, restart=",".join(restart) or None
-        ),
-        headers=headers,
-        body=image.content,
-        timeout_s=_SEND_S,
-    )
-    async with response:
-        await cluster.client.check(response)
 
 
 async def _confirmed(cluster: Cluster, before: Standing, image: FirmwareImage, tell: Tell) -> None:
@@ -229,6 +231,8 @@ class Step:
     node: Standing
     image: FirmwareImage | None
     why: str
+    installed: FirmwareImage | None = None
+    """The image of the rollout, if the node runs it already."""
 
 
 def plan(nodes: Iterable[Standing], images: Sequence[FirmwareImage], *, older: bool) -> list[Step]:
@@ -265,7 +269,7 @@ def plan(nodes: Iterable[Standing], images: Sequence[FirmwareImage], *, older: b
                 )
             )
         elif node.sha256 == fitting.sha256 and not node.is_on_trial:
-            steps.append(Step(node, None, f"already runs this build of {fitting.version}"))
+            steps.append(Step(node, None, f"already runs this build of {fitting.version}", fitting))
         elif why := why_not(node, fitting, older=older):
             steps.append(Step(node, None, why.removeprefix(f"node {node.node} ")))
         else:
@@ -286,6 +290,9 @@ async def roll_out(
     """Does one step after the other, and returns how many nodes were updated. The first that fails ends it: raises
     UserError, which says who has what. `restart` has, by node, the pods that are not saved.
     """
+    for step in steps:
+        if step.installed is not None and step.node.is_ready:
+            await complete(cluster, step.node, step.installed, tell)
     wanted = [step for step in steps if step.image is not None]
     for done, step in enumerate(wanted):
         assert step.image is not None

@@ -2,21 +2,14 @@
 
 import base64
 import json
-import random
 import signal
 import time
 
 from kube32.contract import LIMITS, NAMES
-from tests.e2e.support.manifests import COUNTER, MANIFEST, apply, entry_job
+from tests.e2e.support.manifests import COUNTER, MANIFEST, apply, entry_job, padded
 from tests.e2e.support.manifests import deployment as inline_deployment
 from tests.patience import PATIENCE
 from tests.unit.controllers.workloads.world import daemon_set, deployment
-
-
-def padded(size, seed):
-    """The counter with a custom section of `size` bytes."""
-    length = bytes([size & 127 | 128, size >> 7 & 127 | 128, size >> 14])
-    return COUNTER.read_bytes() + b"\0" + length + b"\1x" + random.Random(seed).randbytes(size - 2)
 
 
 def wait_until_flash_is_idle(devkit):

@@ -2,6 +2,7 @@
 
 import base64
 import json
+import random
 from typing import Any
 
 from tests.conftest import ROOT
@@ -110,3 +111,9 @@ def entry_job(name: str, beats: int = 1, **spec: Any) -> str:
             "spec": {"template": template, **spec},
         }
     )
+
+
+def padded(size, seed):
+    """The counter with a custom section of `size` bytes."""
+    length = bytes([size & 127 | 128, size >> 7 & 127 | 128, size >> 14])
+    return COUNTER.read_bytes() + b"\0" + length + b"\1x" + random.Random(seed).randbytes(size - 2)

@@ -1,15 +1,17 @@
 #include "kube32/api/documents.hpp"
 
-#include "kube32/base/array.hpp"
+#include "kube32/api/data/image_data.hpp"
 #include "kube32/base/delta.hpp"
 #include "kube32/generated/messages_admission.hpp"
 #include "kube32/net/server.hpp"
+
+#include <algorithm>
 
 namespace kube32::api {
 namespace {
 
 // The client inflates a gzip document, which is its segments in order. Any other has one segment, a delta
-// from `document_base`, and is inflated here.
+// from `document_base`, and is inflated here. /version has no segment, so that it needs no image data.
 struct Document {
     const char *path, *content_type;
     uint8_t digest[32];
@@ -103,10 +105,52 @@ bool begin_document(const Call &call, const Document &document) {
     return true;
 }
 
-// The segment at `index`, or the inflated document if there is one.
-Bytes document_part(const Document &document, size_t index, Bytes inflated) {
-    return inflated.empty() ? as_bytes(document_segments[document.segments[index]]) : inflated;
+// Inflates a document that is not sent as gzip.
+Failure inflate_document(const Document &document, Array<uint8_t> &into) {
+    if (!into.resize(document.plain_bytes)) {
+        return out_of_memory();
+    }
+    if (document.segment_count == 0) {
+        std::ranges::copy(version_document, into.data());
+        return {};
+    }
+    Array<uint8_t> base, delta;
+    K32_TRY(read_image_data(document_base, base));
+    K32_TRY(read_image_data(document_segments[document.segments[0]], delta));
+    apply_delta(base, delta, {into.data(), into.size()});
+    return {};
 }
+
+// Reads a gzip document in pieces of one TLS record.
+class GzipReader {
+  public:
+    explicit GzipReader(const Document &document) : document_(document) {}
+
+    size_t total_bytes() const {
+        size_t total = 0;
+        for (size_t i = 0; i < document_.segment_count; i++) {
+            total += document_segments[document_.segments[i]].bytes;
+        }
+        return total;
+    }
+
+    // `piece` is empty after the last one.
+    Failure next(Array<uint8_t> &piece) {
+        constexpr uint32_t piece_bytes = 2048;
+        if (rest_.bytes == 0 && index_ < document_.segment_count) {
+            rest_ = document_segments[document_.segments[index_++]];
+        }
+        const DataRange range{rest_.offset, std::min(rest_.bytes, piece_bytes)};
+        rest_.offset += range.bytes;
+        rest_.bytes -= range.bytes;
+        return read_image_data(range, piece);
+    }
+
+  private:
+    const Document &document_;
+    size_t index_ = 0;
+    DataRange rest_{};
+};
 
 } // namespace
 
@@ -117,20 +161,20 @@ bool is_document(std::string_view path) {
 async::Task<Answer> serve_document(Call &call) {
     const Document *document = nullptr;
     K32_CO_TRY(choose_document(call, document));
-    Array<uint8_t> inflated;
-    if (!inflated.resize(document->plain_bytes)) {
-        co_return out_of_memory();
+    GzipReader gzip(*document);
+    Array<uint8_t> piece;
+    K32_CO_TRY(document->is_gzip() ? gzip.next(piece) : inflate_document(*document, piece));
+    if (!begin_document(call, *document)) {
+        piece.clear();
     }
-    apply_delta(as_bytes(document_base), document_part(*document, 0, {}), {inflated.data(), inflated.size()});
-    const size_t parts = begin_document(call, *document) ? document->segment_count : 0;
-    size_t length = 0;
-    for (size_t i = 0; i < parts; i++) {
-        length += document_part(*document, i, inflated).size();
-    }
-    call.exchange->body_of(length);
+    call.exchange->body_of(document->is_gzip() && !piece.empty() ? gzip.total_bytes() : piece.size());
     bool is_sent = true;
-    for (size_t i = 0; is_sent && i < parts; i++) {
-        is_sent = co_await call.exchange->write(document_part(*document, i, inflated));
+    while (is_sent && !piece.empty()) {
+        is_sent = co_await call.exchange->write(piece);
+        piece.clear();
+        if (is_sent && document->is_gzip()) {
+            is_sent = !gzip.next(piece);
+        }
     }
     if (is_sent) {
         co_await call.exchange->end();

@@ -236,22 +236,22 @@ class DeviceController final : public Controller {
         }
     }
 
-    // At most two modules are in memory at a time. Returns false if they do not fit.
-    static bool unpack(const devices::DriverModule &driver, Array<uint8_t> &into) {
+    // At most two modules are in memory at a time, with one delta.
+    static Failure unpack(const devices::DriverModule &driver, Array<uint8_t> &into) {
         std::vector<const devices::DriverModule *> chain{&driver};
         while (chain.back()->base >= 0) {
             chain.push_back(&devices::modules[chain.back()->base]);
         }
         for (; !chain.empty(); chain.pop_back()) {
-            Array<uint8_t> next;
+            Array<uint8_t> delta, next;
+            K32_TRY(read_image_data(chain.back()->delta, delta));
             if (!next.resize(chain.back()->size)) {
-                return false;
+                return out_of_memory();
             }
-            apply_delta({into.data(), into.size()}, as_bytes(chain.back()->delta),
-                        {next.data(), next.size()});
+            apply_delta(into, delta, {next.data(), next.size()});
             into = std::move(next);
         }
-        return true;
+        return {};
     }
 
     // Creates the Module, or gives it its data.
@@ -261,9 +261,7 @@ class DeviceController final : public Controller {
             return cluster.create(Kind::Module, make_json("{metadata:{name:$}}", name));
         }
         Array<uint8_t> bytes;
-        if (!unpack(driver, bytes)) {
-            return out_of_memory();
-        }
+        K32_TRY(unpack(driver, bytes));
         ModuleStore::Hold hold(*cluster.modules, name);
         Value status;
         K32_TRY(hold.keep({bytes.data(), bytes.size()}, status));

@@ -29,6 +29,11 @@ def padded(image: bytes) -> bytes:
     return body + hashlib.sha256(body).digest()
 
 
+def data_mark(data: bytes) -> bytes:
+    """What an image with this data file says of it."""
+    return f"K32_DATA:sha256={hashlib.sha256(data).hexdigest()};".encode()
+
+
 def write(
     folder: Path,
     seed: int = 1,
@@ -36,6 +41,7 @@ def write(
     kind: str = "esp32s3",
     board: str = "devkit",
     components: str = "",
+    data: bytes = b"",
 ) -> Path:
     """Writes a firmware with other bytes for each seed, and returns its folder."""
     noise = random.Random(seed)
@@ -43,6 +49,8 @@ def write(
     description = b"\x32\x54\xcd\xab" + f"K32_FIRMWARE:kind={kind};version=v0.1.0;".encode()
     if components:
         description += f"K32_IMAGE:board={board};components={components};".encode()
+    if data:
+        description += data_mark(data)
     app = program(description + noise.randbytes(app_bytes // 2), chip_id)
     table = partitions.of_board(catalog.board(board))
     files = {
@@ -51,6 +59,8 @@ def write(
         "ota_data_initial.bin": (0x11000, b"\xff" * 0x2000),
         "kube32.bin": (0x20000, app.ljust(app_bytes + 1, b"\0")),
     }
+    if data:
+        files["kube32-data.bin"] = (0x261000, data)
     lines = ["--flash_mode dio --flash_freq 80m --flash_size 8MB"]
     for name, (offset, content) in files.items():
         path = folder / name
@@ -61,10 +71,12 @@ def write(
     return folder
 
 
-def archive(folder: Path, board: str = "devkit", seed: int = 1, app_bytes: int = 6000) -> Path:
+def archive(
+    folder: Path, board: str = "devkit", seed: int = 1, app_bytes: int = 6000, data: bytes = b""
+) -> Path:
     """An image archive and its SHA256SUMS, as the release workflow writes them. Its files are in `folder`/unpacked."""
     facts, name = catalog.board(board), f"kube32-{board}"
-    built = write(folder / "built" / board, seed, app_bytes, facts.firmware_kind, board)
+    built = write(folder / "built" / board, seed, app_bytes, facts.firmware_kind, board, data=data)
     images.make(facts, built, folder / "unpacked" / name)
     return listed(Path(shutil.make_archive(str(folder / name), "zip", folder / "unpacked", name)))
 
