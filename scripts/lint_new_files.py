@@ -100,7 +100,7 @@ def search_path(program: str) -> list[str]:
     """The folders in which clang-tidy looks for headers, including the system's."""
     command = [program, *TIDY_OPTIONS, os.devnull, "--", *TIDY_FLAGS, "-v"]
     report = subprocess.run(command, capture_output=True, text=True, check=False).stderr
-    listed = re.search(r"<\.\.\.> search starts here:\n(.*)End of search list", report, re.DOTALL)
+    listed = re.search(r"<\.\.\.> search starts here:\n(.*?)End of search list", report, re.DOTALL)
     if listed is None:
         sys.exit(f"clang-tidy did not list its header folders:\n{report}")
     return [line.strip() for line in listed[1].splitlines()]
