@@ -438,13 +438,17 @@ async::Task<Error> work(async::Loop &loop, Options &&options, Machine &machine, 
 
 async::Task<void> work_by_settings(async::Loop &loop, Options &&options, Machine &machine,
                                    Commands &commands) {
-    async::Tasks recovery(loop);
-    recovery.spawn(recover_from_heap_shortage(loop, machine, commands));
+    const bool has_small_heap = limits::tls_full_records == 0;
+    HeapRecovery recovery(machine, commands, has_small_heap ? &memory::node_shortage : nullptr,
+                          loop.now_ms());
+    async::Tasks recovering(loop);
+    recovering.spawn(recovery.run(loop));
     uint32_t retry_s = first_retry_s;
     std::string told;
     while (!is_over(machine, commands)) {
         Options now = options;
         Error error = read_settings(machine, now);
+        now.place.shortage = &recovery.connection_shortage();
         const bool is_set = !error;
         commands.note_name(now.name);
         if (is_set) {

@@ -10,7 +10,7 @@
 #include <array>
 
 TEST_CASE("a shortage lasts from its first failure to its last, and ends with a long pause") {
-    kube32::memory::Shortage shortage;
+    kube32::memory::Shortage shortage(20000);
     CHECK(shortage.duration_ms() == 0);
     shortage.note_failure(5000);
     CHECK(shortage.duration_ms() == 0);

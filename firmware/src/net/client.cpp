@@ -98,6 +98,14 @@ usb_link::Purpose purpose_of(const Place &place) {
     return is_kubelet ? usb_link::Purpose::kubelet : usb_link::Purpose::other;
 }
 
+void note_if_short(const Place &place, const Error &error, uint64_t now_ms) {
+    const bool lacks_memory =
+        error.cause() == ErrorCause::socket_memory || error.cause() == ErrorCause::tls_memory;
+    if (lacks_memory && place.shortage != nullptr) {
+        place.shortage->note_failure(now_ms);
+    }
+}
+
 } // namespace
 
 async::Task<Result<std::unique_ptr<Response::Connection>>> Client::connect() {
@@ -115,6 +123,7 @@ async::Task<Result<std::unique_ptr<Response::Connection>>> Client::connect() {
     }
     Result<Socket> &socket = *dialed;
     if (!socket) {
+        note_if_short(place_, socket.error(), loop_.now_ms());
         co_return socket.take_error();
     }
     std::unique_ptr<Stream> stream;
@@ -123,9 +132,13 @@ async::Task<Result<std::unique_ptr<Response::Connection>>> Client::connect() {
     } else {
         auto opened = co_await place_.tls->open(loop_, std::move(*socket), place_.server_name);
         if (!opened) {
+            note_if_short(place_, opened.error(), loop_.now_ms());
             co_return opened.take_error();
         }
         stream = std::move(*opened);
+    }
+    if (place_.shortage != nullptr) {
+        place_.shortage->end();
     }
     co_return std::make_unique<Response::Connection>(std::move(stream), limits::api_header_bytes);
 }

@@ -67,8 +67,10 @@ Error failed(std::string_view host, uint16_t port, std::string_view why) {
 // lwIP reports a refused connection as a reset.
 Error not_connected(std::string_view host, uint16_t port, int number) {
     const bool is_refused = number == ECONNREFUSED || number == ECONNRESET;
+    const bool lacks_memory = number == ENOMEM || number == ENOBUFS;
+    const ErrorCause other = lacks_memory ? ErrorCause::socket_memory : ErrorCause::none;
     return failed(host, port, std::strerror(number))
-        .with_cause(is_refused ? ErrorCause::connection_refused : ErrorCause::none);
+        .with_cause(is_refused ? ErrorCause::connection_refused : other);
 }
 
 Result<sockaddr_in> address_of(const std::string &host, uint16_t port) {

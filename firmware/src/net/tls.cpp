@@ -162,8 +162,8 @@ Error tls_error(std::string_view what, int code) {
     text += ": ";
     const bool is_untrusted = code == MBEDTLS_ERR_X509_CERT_VERIFY_FAILED;
     text += is_untrusted ? "Certificate verification failed" : why;
-    return Error(ErrorKind::io, text)
-        .with_cause(is_untrusted ? ErrorCause::untrusted_certificate : ErrorCause::tls);
+    const ErrorCause other = is_out_of_memory(code) ? ErrorCause::tls_memory : ErrorCause::tls;
+    return Error(ErrorKind::io, text).with_cause(is_untrusted ? ErrorCause::untrusted_certificate : other);
 }
 
 struct Tls::State {

@@ -18,6 +18,7 @@ int32_t result_of(const Error &error, std::string &cause) {
         cause = error.text();
         return abi::K32_ERR_CERT;
     case ErrorCause::tls:
+    case ErrorCause::tls_memory:
         return abi::K32_ERR_TLS;
     case ErrorCause::connection_refused:
         return abi::K32_ERR_CONNREFUSED;

@@ -29,7 +29,9 @@ enum class ErrorCause : uint8_t {
     none,
     connection_refused,
     address_in_use,
-    tls,                   // a handshake failed for another cause than the next
+    socket_memory,         // this node could not allocate a socket
+    tls,                   // a handshake failed for another cause than the next two
+    tls_memory,            // this node could not allocate a TLS session
     untrusted_certificate, // the peer is not of a trusted CA, or has another name
     truncated_json,
     partial_store, // the store could not load all of its journal

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "kube32/async/signal.hpp"
+#include "kube32/base/shortage.hpp"
 #include "kube32/net/message.hpp"
 #include "kube32/net/pipe.hpp"
 #include "kube32/net/tls.hpp"
@@ -24,6 +25,8 @@ struct Place {
     uint32_t reuse_wait_ms = 0;
     // With less free heap than this, only one idle connection is kept, unless a second was needed lately.
     uint32_t spare_needs_bytes = 0;
+    // If set, it records each connection that fails for lack of memory, and a new connection ends it.
+    memory::Shortage *shortage = nullptr;
 };
 
 class Client;

@@ -35,6 +35,7 @@ SocketFailure failure_of(const Error &error) {
     case ErrorCause::untrusted_certificate:
         return {abi::K32_ERR_CERT, std::string(error.text())};
     case ErrorCause::tls:
+    case ErrorCause::tls_memory:
         return failure(abi::K32_ERR_TLS, text::egress::no_tls);
     default:
         return unreachable();

@@ -6,6 +6,7 @@
 #include "kube32/generated/messages_backup.hpp"
 #include "kube32/json/json.hpp"
 #include "kube32/net/tls.hpp"
+#include "kube32/platform/heap.hpp"
 
 namespace kube32::error_causes {
 namespace {
@@ -67,6 +68,41 @@ TEST_CASE("an untrusted certificate is told apart from other TLS failures") {
     CHECK(ask(trusting->get(), "another").cause == ErrorCause::untrusted_certificate);
     CHECK(ask(foreign->get(), "server").explained() == text::backup::other_ca.text);
     CHECK(net::Tls::for_client("no certificate", nullptr).error().cause() == ErrorCause::tls);
+}
+
+TEST_CASE("only connections that lack memory begin a shortage, and a new connection ends it" *
+          doctest::test_suite(tests::needs_counted_heap)) {
+    async::Loop loop;
+    const kubelet::testing::Folder folder;
+    std::string ca;
+    net::Identity identity;
+    loop.run(create_ca(loop, folder.path + "/ca.pem", ca, identity));
+    const auto trusting = net::Tls::for_client(ca, nullptr);
+    net::Listener silent(loop);
+    REQUIRE((trusting && !silent.open("127.0.0.1", 0)));
+    memory::Shortage shortage(60000);
+    const auto cause_of = [&](net::Place place) {
+        place.shortage = &shortage;
+        loop.run([](async::Loop &events) -> async::Task<void> { co_await events.sleep(2); }(loop));
+        return answer_of(loop, place).cause;
+    };
+    const auto cause_with_little_heap = [&] {
+        heap::limit(heap::use().live + 14000); // a TLS record needs more
+        const ErrorCause cause = cause_of({"127.0.0.1", silent.port(), trusting->get(), "server"});
+        heap::limit(heap::unlimited);
+        return cause;
+    };
+
+    const net::Place closed = ApiServer(loop).place();
+    CHECK(cause_of(closed) == ErrorCause::connection_refused);
+    CHECK(cause_with_little_heap() == ErrorCause::tls_memory);
+    CHECK(cause_of(closed) == ErrorCause::connection_refused);
+    CHECK(shortage.duration_ms() == 0);
+    CHECK(cause_with_little_heap() == ErrorCause::tls_memory);
+    CHECK(shortage.duration_ms() > 0);
+    ApiServer server(loop);
+    CHECK(cause_of(server.place()) == ErrorCause::none);
+    CHECK(shortage.duration_ms() == 0);
 }
 
 TEST_CASE("a refusal of the plaintext listener is recognized by its cause") {
