@@ -13,8 +13,8 @@ namespace kube32::board {
 
 namespace {
 
-// The longest time in the data sheets of common flash chips. The typical one is 150 ms.
-constexpr uint32_t most_block_erase_ms = 2000;
+// ESP-IDF's timeout, which is that of a GD25Q127 at 125 °C. The typical time is 150 ms.
+constexpr uint32_t most_block_erase_ms = 4100;
 
 Error failed(const char *name, const char *what, esp_err_t code) {
     std::string text("partition ");
