@@ -125,9 +125,11 @@ Bits Allocator::choose(uint32_t count, const char *noun, Bits among, Bits prefer
     for (const Allocation *other : held) {
         free &= ~other->pins;
     }
+    const Bits loader_pins = bit(last_loader_pin + 1) - bit(first_loader_pin); // these come last
     Bits chosen = 0;
     for (; count != 0 && free != 0; count--) {
-        const Bits from = (free & preferred) != 0 ? free & preferred : free;
+        const Bits unrecorded = (free & ~loader_pins) != 0 ? free & ~loader_pins : free;
+        const Bits from = (free & preferred) != 0 ? free & preferred : unrecorded;
         chosen |= from & (0 - from); // the lowest
         free &= ~chosen;
     }

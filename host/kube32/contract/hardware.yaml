@@ -16,6 +16,8 @@ names:
 limits:
   pin_count: 49
   boot_driven_pin: 43        # UART0's output at reset, on which the ROM prints its boot messages
+  first_loader_pin: 38       # the ROM's loader drives these pins while a board is identified or flashed
+  last_loader_pin: 40
   adc_channels: 10           # channel N is GPIO N + 1
   adc_max: 4095
   adc_full_scale_mv: 3100    # at 12 dB

@@ -1,4 +1,4 @@
-"""GPIO 43, which the chip drives at every boot, and requests for a number of pins."""
+"""The pins that the chip's ROM drives, and requests for a number of pins."""
 
 from contextlib import closing
 
@@ -23,6 +23,20 @@ def test_a_request_for_all_pins_does_not_get_gpio_43(own_cluster):
     house = House(own_cluster)
     request_pins(house, 10)
     house.wait(f"{CORE}/pods/relays", lambda pod: "not enough free GPIO" in pod["status"].get("message", ""))
+
+
+@pytest.mark.both_control_planes
+def test_a_request_gets_the_pins_of_the_roms_loader_last(own_cluster):
+    own_cluster.control_plane("card", "--hardware", "devkit")
+    house = House(own_cluster)
+    request_pins(house, 26)
+
+    def high_pins():
+        pins = house.send("GET", HARDWARE)[1]["pins"]
+        return [pin["pin"] for pin in pins if pin["owners"] and pin["pin"] > 37]
+
+    own_cluster.until("the pod has its pins", high_pins)
+    assert high_pins() == [39, 41, 42, 47, 48]
 
 
 def test_a_pod_that_has_gpio_43_by_count_keeps_it_with_a_warning(tmp_path):

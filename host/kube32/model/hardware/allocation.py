@@ -111,7 +111,10 @@ def offer_of(node: Obj) -> Offer | None:
 def allocate(
     offer: Offer, held: Sequence[Allocation], request: Request, preferred: Collection[int] = ()
 ) -> Allocation:
-    """Counted pins are the `preferred` ones, then the lowest free ones except GPIO 43. Raises Refused."""
+    """Counted pins are the `preferred` ones, then the lowest free ones except GPIO 43. Raises Refused.
+
+    The pins that the ROM's loader drives come last.
+    """
     try:
         _Allocator(offer, (), request).run(preferred)
     except Refused as refused:
@@ -213,7 +216,9 @@ class _Allocator:
         count = self._request.counted[resource]
         if count > len(free):
             raise Refused(text.hardware.too_few(kind=noun))
-        chosen = set(sorted(free, key=lambda pin: pin not in preferred)[:count])
+        loader_pins = range(HARDWARE_LIMITS.first_loader_pin, HARDWARE_LIMITS.last_loader_pin + 1)
+        free.sort(key=lambda pin: (pin not in preferred, pin not in preferred and pin in loader_pins))
+        chosen = set(free[:count])
         self._made.pins |= chosen
         self._made.counted |= chosen
         return chosen
