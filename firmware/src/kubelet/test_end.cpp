@@ -1,5 +1,6 @@
-// The node releases pins by itself, but only a user's driver can turn off a part on a bus. The control plane
-// may have ended with the runner, so the node sends those commands itself.
+// Only a driver can turn off a part on a bus, or knows the "off" level of a pin, which a gate without a
+// resistor needs before the pin floats. The control plane may have ended with the runner, so the node sends
+// those commands.
 #include "test_end.hpp"
 
 #include "kube32/client/off_commands.hpp"
@@ -74,11 +75,14 @@ async::Task<void> turn_outputs_off(async::Loop &loop, const PodWorker &pod, bool
 // All other pods stop at once, so that none turns an output on again.
 async::Task<void> stop_after_test(Node &node, PodPtr pod) {
     const std::string image = (*(*pod->pod())["spec"]["containers"].begin())["image"].text();
-    if (pod->is_driver() && !image.starts_with(names::image_driver) && pod->claim() != nullptr) {
+    const bool is_built_in = image.starts_with(names::image_driver);
+    const bool has_hardware = pod->is_driver() && pod->claim() != nullptr;
+    if (has_hardware &&
+        (!is_built_in || (pod->run() != nullptr && pod->claim()->allocation().outputs != 0))) {
         bool is_off = false;
         co_await async::within(node.loop, api::devices::report_timeout_ms,
                                turn_outputs_off(node.loop, *pod, is_off));
-        if (!is_off) {
+        if (!is_off && !is_built_in) { // the release of its pins ends a built-in output
             node.hardware->test_lease()->failed_drivers.append(" ").append(pod->name());
         }
     }

@@ -14,7 +14,7 @@ from kube32.conformance.side import Node
 from kube32.contract import text
 from kube32.contract.hardware import NAMES
 
-_BUTTON, _OUTPUT, _INPUT, _FORBIDDEN = 0, 1, 2, 4
+_BUTTON, _OUTPUT, _INPUT, _FORBIDDEN, _RELAY = 0, 1, 2, 4, 5
 _RENEWAL_S = 1
 _NEW_YEAR_MS = 946_684_800_000  # of 2000
 
@@ -57,7 +57,9 @@ class _Lease:
 async def _boot(s: Session) -> tuple[Bench, _Lease]:
     settings = s.folder / s.namespace / "settings"
     settings.mkdir(parents=True)
-    (settings / "test").write_text(str(1 << _BUTTON | 1 << _OUTPUT | 1 << _INPUT), encoding="ascii")
+    (settings / "test").write_text(
+        str(1 << _BUTTON | 1 << _OUTPUT | 1 << _INPUT | 1 << _RELAY), encoding="ascii"
+    )
     worker = await workers.join(s, "--hardware", "devkit", "--console", str(_cable._console_of(s)))
     reader, writer = await _cable.open_console(s)
     s.cleanup.callback(writer.close)
@@ -126,7 +128,7 @@ async def pins(s: Session) -> None:
 @scenario("Device", disruptive=True, may_skip=True)
 @_tested_only
 async def drivers(s: Session) -> None:
-    """At the end of the lease, the node tells users' drivers to turn off, and names those that may be on."""
+    """At the end of the lease, the node tells drivers to turn off, and names those that may be on."""
     b, lease = await _boot(s)
     await lease.hold()
     for name, pin in (("obedient", _OUTPUT), ("undeclared", _INPUT)):
@@ -138,6 +140,10 @@ async def drivers(s: Session) -> None:
         description = {"actions": [{"action": "set", member: "bool"}]}
         await _scripted_driver.respond(s, name, description, {member: True})
     await pods.ready(s, "sensor-driver")
+    await b.device("relay", "switch", pins={"pin": _RELAY}, config={"initial": True})
+    await pods.ready(s, "relay-driver")
+    await b.expect_pin(_RELAY, mode="output", level=1, changes=1)
     async with _scripted_driver.commands(s, "obedient") as commands:
         s.expect("drivers that have failed", await lease.end(), ["undeclared-driver"])
     s.expect("commands", commands, [("/", {"action": "set", "on": False})])
+    await b.expect_pin(_RELAY, mode="input", changes=3)  # it was low before it floated
