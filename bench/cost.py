@@ -32,6 +32,11 @@ PROGRAMS = {
 AIM = 2.0
 _CLI = Path(sys.executable).with_name("kube32-cli")
 _RUNS = 3
+_MODEL_BYTES_PER_S = 32 * weights.CLOCK_HZ / 252  # the emulator's cache model moves a line in 252 cycles
+_FLASH_BYTES_PER_S = {
+    "devkit": 21e6,
+    "cardputer": 7.0e6,
+}  # upstream's measurements of mapped reads in quad mode
 _COMPILING_S = 1200
 _ROW = re.compile(r"^  GET /(\w+) \S+ +[\d.]+ to ([\d.]+) (\S+)", re.MULTILINE)
 _SECONDS = {"s": 1, "ms": 1e-3, "µs": 1e-6}
@@ -101,10 +106,20 @@ def time_of(pod: str, program: str) -> float:
     return statistics.median(int(output(request).split()[0]) for _ in range(_RUNS)) / 1e6
 
 
+def with_real_flash(board: str, at_one_cycle: float, at_two_cycles: float) -> float:
+    """The time at 1.5 cycles per instruction, from two emulated times, with cache misses at the board's flash speed.
+
+    The part of the time that does not grow with the cycles per instruction is that of the misses.
+    """
+    misses = max(0.0, 2 * at_one_cycle - at_two_cycles)
+    instructions = statistics.mean((at_one_cycle, at_two_cycles)) - misses
+    return instructions + misses * _MODEL_BYTES_PER_S / _FLASH_BYTES_PER_S[board]
+
+
 def _recorded() -> dict[str, dict[str, float]]:
     boards = yaml.safe_load((FOLDER / "measured.yaml").read_text(encoding="utf-8"))
     return {
-        board: {name: statistics.mean(times) / 1e6 for name, times in programs.items()}
+        board: {name: with_real_flash(board, *times) / 1e6 for name, times in programs.items()}
         for board, programs in boards.items()
     }
 

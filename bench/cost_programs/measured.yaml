@@ -1,5 +1,6 @@
 # Microseconds on the emulated ESP32-S3 with the cache model, at 1 and at 2 cycles per instruction. Each is the median
 # of three runs. The devkit runs native code and is the control plane, and the Cardputer is its worker.
+# A miss counts 252 cycles here; bench/cost.py scales that to each board's flash.
 devkit:
   kalman: [44984, 89481]
   routes: [59464, 118348]

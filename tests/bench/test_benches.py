@@ -10,6 +10,7 @@ import pytest
 from kube32_build.rigs.kubernetes import program
 from kube32_build.system_packages import MissingPackages
 
+from bench import cost
 from tests.bench.shortened import FIGURES, outcome, run
 from tests.e2e.support.cardputer import cardputer
 from tests.unit.build.sized_program import built  # noqa: F401
@@ -261,5 +262,11 @@ def test_memory():
 
 
 @pytest.mark.tier("nightly")
+def test_cost_charges_only_cache_misses_for_a_slow_flash():
+    assert cost.with_real_flash("cardputer", 100, 200) == 150
+    assert cost.with_real_flash("devkit", 200, 300) == pytest.approx(150 + 145, abs=1)
+    assert cost.with_real_flash("cardputer", 200, 300) == pytest.approx(150 + 435, abs=1)
+
+
 def test_cost():
     outcome("cost").has("kalman on devkit", "largest error on devkit", "largest error on cardputer")
