@@ -97,6 +97,11 @@ def test_a_change_inside_a_precompiled_header_reaches_its_users(run_clone):
     assert "<answer.hpp>" in precompiled["CMakeLists.txt"]
     assert run_clone("first", precompiled) == 42
     assert run_clone("second", precompiled | {HEADER: SOURCES[HEADER].replace("42", "43")}) == 43
+    # This clone compiles a source against the first clone's precompiled header, in which #pragma once must hold.
+    edited = {"src/base/answer.cpp": SOURCES["src/base/answer.cpp"].replace("answer;", "answer + 2;")}
+    misses = counter("cache_miss")
+    assert run_clone("third", precompiled | edited) == 44
+    assert counter("cache_miss") == misses + 1
 
 
 def compile_file(folder, *options):
