@@ -87,7 +87,7 @@ TEST_CASE("only connections that lack memory begin a shortage, and a new connect
         return answer_of(loop, place).cause;
     };
     const auto cause_with_little_heap = [&] {
-        heap::limit(heap::use().live + 14000); // a TLS record needs more
+        heap::limit(heap::use().live + 9500); // enough for the tasks, but not for a handshake
         const ErrorCause cause = cause_of({"127.0.0.1", silent.port(), trusting->get(), "server"});
         heap::limit(heap::unlimited);
         return cause;
