@@ -141,6 +141,7 @@ async def drivers(s: Session) -> None:
         await _scripted_driver.respond(s, name, description, {member: True})
     await pods.ready(s, "sensor-driver")
     await b.device("relay", "switch", pins={"pin": _RELAY}, config={"initial": True})
+    await _scripted_driver.bind(s, "relay", b.node)
     await pods.ready(s, "relay-driver")
     await b.expect_pin(_RELAY, mode="output", level=1, changes=1)
     async with _scripted_driver.commands(s, "obedient") as commands:
