@@ -14,7 +14,7 @@ from tests.support import frames
 from tests.support.manual import MANUAL, guide
 
 EXAMPLE = MANUAL / "examples/conformance"
-GUIDE = guide("own-scenarios.md", "conformance.md").rpartition("\n## Your own scenarios\n")[2]
+GUIDE = guide("conformance.md").rpartition("\n## Your own scenarios\n")[2]
 IMPORTS = "from kube32.conformance.helpers import *\n"
 VALID = IMPORTS + "@scenario()\nasync def one(s): pass\n"
 

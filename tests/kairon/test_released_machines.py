@@ -12,7 +12,7 @@ from kube32_build.system_packages import MissingPackages
 
 from tests.kairon.daemons import NAME, answers, connects, shell
 from tests.kairon.transfers import commit, content, send
-from tests.support.releases import release
+from tests.support.releases import LATEST, LATEST_VERSION, sources
 
 pytestmark = pytest.mark.tier("nightly")
 DISK = b"\1" * (1 << 20)
@@ -31,11 +31,11 @@ def variables(node):
 
 
 def test_a_guest_of_the_last_release_runs_on_after_the_upgrade_and_migrates_in_both_directions(pair):
-    released = os.environ | {"PYTHONPATH": str(release("fd5d9d42", with_firmware=False).tree / "host")}
+    released = os.environ | {"PYTHONPATH": str(sources(LATEST) / "host")}
     restart(pair.source, released)
     restart(pair.target, released)
     try:
-        assert "version" not in pair.source.ask("GET", "/runtime/capabilities")
+        assert LATEST_VERSION in pair.source.ask("GET", "/runtime/capabilities")["version"]
         identity = pair.run()
         boot = shell(pair.source, "cat /proc/sys/kernel/random/boot_id")
         pair.source.stop()
@@ -55,10 +55,11 @@ def test_a_guest_of_the_last_release_runs_on_after_the_upgrade_and_migrates_in_b
 
 
 def test_a_uefi_machine_of_0_5_is_adopted_restored_and_migrated(pair):
+    """The release's own runtime creates the machine, because a stored copy of its snapshot would contain OVMF."""
     if not Path("/usr/share/OVMF").is_dir():
         raise MissingPackages(["ovmf"])
-    node, old = pair.source, release("bf2ab460", with_firmware=False)
-    restart(node, os.environ | {"PYTHONPATH": str(old.tree / "host")})
+    node, old = pair.source, sources("bf2ab460")
+    restart(node, os.environ | {"PYTHONPATH": str(old / "host")})
     assert "uefiVariables" not in node.ask("GET", "/runtime/capabilities")["features"]
     (image := pair.folder / "images/os").write_bytes(lzma.compress(DISK))
     body = {"name": NAME, "image": "os", "firmware": "uefi", "memory_mib": 128}

@@ -8,7 +8,5 @@ VARIABLE = "KUBE32_MANUAL"
 MANUAL = Path(os.environ.get(VARIABLE) or Path(__file__).parents[2])
 
 
-def guide(*names: str) -> str:
-    """The first of these pages that the tree has. The latest release's guide has more pages than today's."""
-    pages = [MANUAL / "docs/guide" / name for name in names]
-    return next(page for page in pages if page.exists()).read_text(encoding="utf-8")
+def guide(name: str) -> str:
+    return (MANUAL / "docs/guide" / name).read_text(encoding="utf-8")

@@ -13,13 +13,14 @@ from xml.etree import ElementTree
 
 import pytest
 from kube32_build.device.ports import Port
-from kube32_build.link.records import Record
+from kube32_build.link.records import Record, folder_of
 
 from tests.conftest import BIN, node_program, own_port
+from tests.e2e.durability.stored import RELEASES
 from tests.e2e.support.linked_board import linked_board
 from tests.e2e.support.ota_images import NEXT, image
 from tests.patience import PATIENCE, PATIENCE_S
-from tests.support.releases import release
+from tests.support.releases import latest
 from tests.unit.build.device import images
 
 FAULTY = 8_000  # bytes between faults
@@ -247,15 +248,15 @@ def test_a_control_plane_and_a_second_board_need_only_their_cables(desk, bystand
     assert desk.ask(plane, "KUBECONFIG")["token"] == keys["token"]
 
 
-def test_a_link_of_070_keeps_working_before_and_after_its_process_restarts(desk):
+def test_a_link_of_the_latest_release_keeps_working_before_and_after_its_process_restarts(desk):
     cluster = desk.cluster
     cluster.control_plane_name = "user"
     board = desk.plug_in("tiny")
-    old = release("cd77f52a", with_firmware=False).tree / "bin" / "build"
+    old = latest(with_firmware=False).build
     options = ("--from", str(desk.image), "--name", "tiny", "--wait", str(PATIENCE_S), "--port", board.port)
     cluster.run(str(old), "setup", "devkit", "--usb", "--control-plane", *options)
     desk.deploy_counter("tiny")
-    assert (desk.link(board)["state"], desk.link(board)["node"]) == ("up", "")
+    assert (desk.link(board)["state"], desk.link(board)["node"]) == ("up", "tiny")
     assert "Node tiny is Ready" in desk.build(board, "setup", "--usb", "--control-plane")
     flashed = json.loads(desk.build(board, "flash", "devkit", "--from", str(desk.image), "--json", "--force"))
     assert flashed["node"]["node"] == "tiny"
@@ -265,3 +266,24 @@ def test_a_link_of_070_keeps_working_before_and_after_its_process_restarts(desk)
     cluster.run(str(BIN / "kube32-build"), "link", "start")
     desk.count()
     assert "device" in desk.link(board)
+
+
+def test_a_link_starts_from_the_record_that_0_7_0_stored(desk):
+    """That record names neither the board nor its MAC address. Only the port and the numbers are this run's."""
+    cluster = desk.cluster
+    cluster.control_plane_name = "user"
+    board = desk.set_up("tiny", "--control-plane")
+    desk.deploy_counter("tiny")
+    desk.build(board, "link", "stop")
+    file = folder_of(Port(board.port)) / "link.json"
+    stored = json.loads((RELEASES / "cd77f52a-link.json").read_text())
+    stored["port"]["path"], stored["numbers"] = board.port, json.loads(file.read_text())["numbers"]
+    file.write_text(json.dumps(stored))
+
+    cluster.run(str(BIN / "kube32-build"), "link", "start")
+    desk.count()
+    assert "device" in desk.link(board)
+    assert "Node tiny is Ready" in desk.build(board, "setup", "--usb", "--control-plane")
+    flashed = json.loads(desk.build(board, "flash", "devkit", "--from", str(desk.image), "--json", "--force"))
+    assert flashed["node"]["node"] == "tiny"
+    desk.count()

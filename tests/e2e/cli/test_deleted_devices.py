@@ -10,7 +10,7 @@ from tests.conftest import SimCluster
 from tests.e2e.python.cluster import write
 from tests.e2e.support.desk import CORE, DEVICES
 from tests.e2e.support.projects import House
-from tests.support.releases import release
+from tests.support.releases import latest
 
 pytestmark = pytest.mark.both_control_planes
 BOARD = ("--hardware", "devkit", "--sim-i2c", "miniscale")
@@ -103,9 +103,9 @@ def test_a_node_that_is_away_holds_nothing_up_and_gets_the_off_when_it_returns(o
 
 
 @pytest.mark.tier("nightly")
-def test_remove_closes_a_valve_for_a_control_plane_that_does_not(tmp_path, control_plane_kind):
+def test_remove_closes_a_valve_with_a_control_plane_of_the_latest_release(tmp_path, control_plane_kind):
     is_board = control_plane_kind == "firmware"
-    old, folder = release("fd5d9d42", with_firmware=is_board), write(tmp_path / "garden", PROJECT)
+    old, folder = latest(with_firmware=is_board), write(tmp_path / "garden", PROJECT)
     with closing(SimCluster(tmp_path, control_plane_kind=control_plane_kind)) as cluster:
         house = House(cluster)
         options = (*BOARD, "--listen", "127.0.0.1:0", *["--control-plane"] * is_board)

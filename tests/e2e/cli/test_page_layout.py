@@ -5,17 +5,15 @@ from contextlib import AsyncExitStack, closing
 from pathlib import Path
 
 import pytest
-import yaml
 
 from tests.conftest import SimCluster
 from tests.e2e.python.cluster import write
 from tests.e2e.support.browser import browser
 from tests.e2e.support.desk import CORE
-from tests.e2e.support.page import OLD_VALUE, PASSWORD, Phone, import_a_day, row
+from tests.e2e.support.page import PASSWORD, Phone, import_a_day, row
 from tests.e2e.support.projects import House
 from tests.e2e.support.ui import shown
 from tests.e2e.support.webkit import webkit
-from tests.support.releases import release
 
 PUMP_PIN = 17
 MARKUP = "<img src=x>Pump"
@@ -197,22 +195,6 @@ async def test_the_owner_arranges_and_operates_a_greenhouse(house, tmp_path, cli
             assert "configmap/greenhouse-layout deleted" in house.cluster.cli("deploy", folder)
             assert "greenhouse-layout" not in house.items(f"{CORE}/configmaps")
             await page.reads(".groups .name", "soil moisture")
-
-
-@pytest.mark.tier("nightly")
-def test_a_page_of_0_6_0_keeps_its_history_and_its_login(house):
-    """That release plotted the probe's voltage, which a new page leaves out."""
-    devices = {"soil": yaml.safe_load(GREENHOUSE["devices.yaml"])["devices"]["soil"]}
-    folder = house.write("bed", json.dumps({"page": True, "devices": devices}))
-    write(Path(folder), {"secrets.yaml": GREENHOUSE["secrets.yaml"]})
-    released = str(release("1ae0a7d3", with_firmware=False).cli)
-    phone = Phone(house.cluster.run(released, "deploy", folder)).wait(house.cluster).log_in()
-    import_a_day(house, phone)
-    for outcome in ("configured", "unchanged"):
-        assert f"bed-page {outcome}" in house.cluster.cli("deploy", folder)
-        history = phone.wait(house.cluster).history()
-        assert [series["reading"] for series in history.legend["series"]] == ["voltage_v", "moisture_pct"]
-        assert history.means[0][0] == OLD_VALUE
 
 
 LAMPS = {"white": 1, "warm": 2, "blue": 4, "royal": 5, "red": 6, "green": 7, "violet": 10, "moon": 11}

@@ -15,6 +15,7 @@ import pytest_asyncio
 
 from kube32.contract import NAMES
 from tests.conftest import SimCluster, own_port
+from tests.e2e.durability.stored import RELEASES
 from tests.e2e.support.browser import browser
 from tests.e2e.support.desk import CORE
 from tests.e2e.support.desk import DEVICES as DEVICES_PATH
@@ -23,7 +24,6 @@ from tests.e2e.support.projects import House, switch
 from tests.e2e.support.touch import Finger, element
 from tests.e2e.support.ui import shown
 from tests.patience import PATIENCE
-from tests.support.releases import release
 
 pytestmark = pytest.mark.asyncio(loop_scope="module")
 
@@ -419,7 +419,7 @@ async def test_a_hold_with_an_override_has_no_countdown(page, garden):
 
 @on(UI)
 async def test_a_driver_of_0_8_0_has_no_reason_and_can_be_operated(page, finger, garden):
-    module = release("fd5d9d42", with_firmware=False).tree / "host/kube32/contract/drivers/switch.wasm"
+    module = RELEASES / "fd5d9d42-switch.wasm"
     garden.cluster.cli("push", str(module), "--name", "old-switch")
     spec = switch(18) | {"image": "wasm://old-switch", "nodeName": "control"}
     assert garden.send("POST", DEVICES_PATH, {"metadata": {"name": "old"}, "spec": spec})[0] == 201

@@ -10,7 +10,7 @@ from tests.e2e.support.shell import Shell
 from tests.e2e.support.transcripts import comparable
 from tests.support.manual import MANUAL, guide
 
-GUIDE = guide("thermostat.md", "first-pod.md").rpartition("\n## A thermostat\n")[2]
+GUIDE = guide("first-pod.md").rpartition("\n## A thermostat\n")[2]
 # A reader repeats these until the cluster has caught up.
 REPEATED = re.compile(r"kube32-cli devices( get|$)|kubectl (get|logs)")
 

@@ -1,24 +1,20 @@
-"""Unpacks the fixtures that have a project with a Python program.
+"""Unpacks the data that released commits have stored. record.py writes it. Its keys belong to no real cluster.
 
-They leave out that release's Python runtime, which is a build of MicroPython, and the code that a board translated
-from it. runtime.json has its SHA-256 and where it was, as pairs of a file and an offset.
+An archive leaves out that release's Python runtime, which is a build of MicroPython, and the code that a node compiled.
+runtime.json has the runtime's SHA-256, its places as pairs of a file and an offset, and the backups that contained it.
 """
 
 import hashlib
 import json
-import os
 import subprocess
-import sys
+import zipfile
 from pathlib import Path
 
 import pytest
 
-from kube32.contract import paths
-from tests.support.releases import release
+from tests.support.releases import python_runtime
 
-_PRINT_RUNTIME = (
-    "import sys; from kube32.python.runtime import runtime; sys.stdout.buffer.write(runtime().data)"
-)
+RELEASES = Path(__file__).with_name("releases")
 # Only the nightly tier builds the runtime of a release.
 with_and_without_runtime = pytest.mark.parametrize(
     "has_runtime",
@@ -27,17 +23,24 @@ with_and_without_runtime = pytest.mark.parametrize(
 )
 
 
-def unpack(archive, folder, *members):
-    """`members` are the options and names that select a part of the archive."""
-    subprocess.run(
-        ["tar", "xf", Path(__file__).parent / f"releases/{archive}.tar.gz", *members], cwd=folder, check=True
-    )
+def find(name):
+    if found := next(RELEASES.glob(f"{name}.*z"), None):
+        return found
+    from tests.e2e.durability import pending
+
+    return pending.create(name)
+
+
+def unpack(archive, folder, kind=None):
+    """`kind` selects one folder, such as a control plane's. Returns the content of facts.json, if there is one."""
+    members = ["--strip-components=1", kind] if kind else []
+    subprocess.run(["tar", "xf", find(archive), *members], cwd=folder, check=True)
+    facts = folder / "facts.json"
+    return json.loads(facts.read_text()) if facts.exists() else None
 
 
 def put_runtime_back(commit, folder):
-    tree = release(commit, with_firmware=False).tree
-    variables = {"PYTHONPATH": f"{tree / 'host'}:{tree}", paths.BUILD_VARIABLE: str(tree / "build")}
-    data = subprocess.check_output([sys.executable, "-P", "-c", _PRINT_RUNTIME], env=os.environ | variables)
+    data = python_runtime(commit)
     missing = json.loads((folder / "runtime.json").read_text())
     assert hashlib.sha256(data).hexdigest() == missing["sha256"], "the runtime's build is not reproducible"
     for name, offset in missing["places"]:
@@ -45,3 +48,6 @@ def put_runtime_back(commit, folder):
         with (folder / name).open("r+b") as file:
             file.seek(offset)
             file.write(data)
+    for name in missing.get("backups", ()):
+        with zipfile.ZipFile(folder / name, "a", zipfile.ZIP_DEFLATED) as backup:
+            backup.writestr(f"modules/{missing['sha256']}.wasm", data)

@@ -12,10 +12,9 @@ from tests.e2e.support.devkit import devkit_program
 from tests.e2e.support.newcomer import need
 from tests.patience import PATIENCE_S
 from tests.support import manual
-from tests.support.releases import release
+from tests.support.releases import latest as latest_release
 
 pytestmark = [pytest.mark.tier("nightly"), pytest.mark.timeout(3600)]
-LATEST = "fd5d9d42"
 # These need the option, because their pins are reserved on the default board.
 FOR_A_DEVKIT = ("rainbow", "spi-display")
 TEMPLATES = [
@@ -24,6 +23,7 @@ TEMPLATES = [
         for lang in ("c", "python")
         for name in ("http", "screen", "sensor", "driver")
     ),
+    ("--lang", "python", "--template", "live-chart"),
     *(
         ("--template", name)
         for name in ("garage-door", "sprinkler", "energy-meter", "plant-sensor", "oled-thermometer", "empty")
@@ -44,7 +44,7 @@ NIGHTLY_LISTINGS = (
 
 @pytest.fixture
 def latest():
-    return release(LATEST, with_firmware=False)
+    return latest_release(with_firmware=False)
 
 
 def failures_of(folders):
@@ -63,16 +63,15 @@ def failures_of(folders):
 def test_its_examples_pass_their_tests(tmp_path, latest):
     examples = shutil.copytree(latest.tree / "examples", tmp_path / "examples")
     folders = sorted(file.parent for file in examples.rglob("test.yaml"))
-    assert len(folders) == 16
+    assert len(folders) == 17
     assert not failures_of(folders)
 
 
-def test_its_other_examples_are_deployable_after_the_upgrade_step_for_prebuilt_modules(tmp_path, latest):
+def test_its_other_examples_are_deployable(tmp_path, latest):
     examples = shutil.copytree(latest.tree / "examples", tmp_path / "examples")
     folders = [file.parent for file in examples.glob("*/*.wasm")]
     assert len(folders) == 10
     for folder in folders:
-        (folder / "devices.yaml").write_text(f"build: {{module: {folder.name}.wasm}}")
         subprocess.run([BIN / "kube32-cli", "deploy", folder, "--dry-run"], capture_output=True, check=True)
 
 

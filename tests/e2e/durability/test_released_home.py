@@ -1,10 +1,10 @@
-"""A cluster of 0.8.0 opens whole: its project keeps running, and its pods' renamed annotations are converted.
+"""A released cluster opens whole: its project keeps running, and the renamed annotations of 0.8.0 are converted.
 
 releases/fd5d9d42-home.tar.gz has a folder for each control plane, written by that commit's tools and firmware. The
 project `heating` ran on the control plane's own node, as in test_released_wall.py. The Deployment `web`, the pod `bare`
 and the suspended Job `later` ran `large(1000)` from the annotation kube32.io/wasm, with kube32.io/topics and
 kube32.io/call-timeout. `bare` had counted to 2 when it was saved as bare.k32s. The pod `first` has the first pod ABI.
-Then came a SIGTERM. stored.py describes what is left out. The keys belong to no real cluster. Never regenerate it.
+Then came a SIGTERM. 147d37c5-home.tar.xz (0.9.0) has only the project. Never regenerate them.
 """
 
 import hashlib
@@ -27,10 +27,10 @@ COUNTER = large(1000)
 
 
 @contextmanager
-def upgraded(folder, kind, has_runtime=False):
-    unpack("fd5d9d42-home", folder, "--strip-components=1", kind)
+def upgraded(folder, kind, has_runtime=False, commit="fd5d9d42"):
+    unpack(f"{commit}-home", folder, kind)
     if has_runtime:
-        put_runtime_back("fd5d9d42", folder)
+        put_runtime_back(commit, folder)
     with closing(SimCluster(folder, control_plane_kind=kind)) as cluster:
         options = (
             "--hardware",
@@ -67,8 +67,11 @@ def check(house, has_program):
 
 
 @with_and_without_runtime
-def test_the_project_continues_and_is_adopted_by_its_folder(tmp_path, control_plane_kind, has_runtime):
-    with upgraded(tmp_path, control_plane_kind, has_runtime) as house:
+@pytest.mark.parametrize("commit", ["fd5d9d42", "147d37c5"])
+def test_the_project_continues_and_is_adopted_by_its_folder(
+    tmp_path, control_plane_kind, has_runtime, commit
+):
+    with upgraded(tmp_path, control_plane_kind, has_runtime, commit) as house:
         check(house, has_program=has_runtime)
         house.cluster.cli("deploy", str(tmp_path / "heating"))
         check(house, has_program=True)

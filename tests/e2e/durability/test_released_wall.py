@@ -1,9 +1,8 @@
 """A board in a wall: after an update, what it has stored starts from its flash without a control plane.
 
-releases/COMMIT-wall.tar.gz has the settings and the flash of a worker with that commit's firmware (0.6.0, 0.7.0 and
-0.8.0), and the project that its tools deployed. The setpoint was at 28, which turns the heater on, and the program
-had saved a text. Then the power was cut. stored.py describes what is left out. The keys in the archives belong to no
-real cluster. Never regenerate them.
+releases/COMMIT-wall.tar.* has the settings and the flash of a worker with that commit's firmware (0.6.0 to 0.9.0), and
+the project that its tools deployed. The setpoint was at 28, which turns the heater on, and the program had saved a
+text. Then the power was cut. stored.py describes what is left out. Never regenerate them.
 """
 
 import json
@@ -19,7 +18,7 @@ from tests.e2e.support.page import PASSWORD
 
 
 @with_and_without_runtime
-@pytest.mark.parametrize("commit", ["1ae0a7d3", "cd77f52a", "fd5d9d42"])
+@pytest.mark.parametrize("commit", ["1ae0a7d3", "cd77f52a", "fd5d9d42", "147d37c5"])
 def test_the_project_starts_from_flash_without_a_control_plane(commit, has_runtime, tmp_path):
     unpack(f"{commit}-wall", tmp_path)
     if has_runtime:

@@ -1,13 +1,19 @@
-"""A cluster of 0.3.0, made by that release's simulator and CLI, is upgraded while its rules run."""
+"""A cluster of 0.3.0 is upgraded, and its rules keep working.
+
+That release's tools wrote both archives, and then all nodes got a SIGTERM. Never regenerate them.
+releases/cc1eeec1-desk.tar.xz has two simulators. `card` ran RULES, its Devices, and a setpoint of 25.
+releases/cc1eeec1-heating.tar.xz has a simulator and the firmware's worker `old`. That ran the project `heating`, with
+a setpoint of 28 and a meter's total of 777.
+"""
 
 from contextlib import closing
 
 import pytest
 
-from tests.conftest import BIN, SimCluster, own_port
+from tests.conftest import SimCluster, own_port
+from tests.e2e.durability.stored import unpack
 from tests.e2e.support.desk import CORE, HARDWARE, Desk
-from tests.e2e.support.projects import House, switch
-from tests.support.releases import release
+from tests.e2e.support.projects import House
 
 HEATER = 4
 RULES = """
@@ -17,17 +23,12 @@ rules:
 """
 
 
-@pytest.mark.tier("nightly")
 def test_the_rules_keep_working_at_each_step(tmp_path):
-    old, file = release("cc1eeec1", with_firmware=False), tmp_path / "rules.yaml"
+    unpack("cc1eeec1-desk", tmp_path, "simulator")
+    file = tmp_path / "rules.yaml"
     listen = ("--listen", f"127.0.0.1:{own_port()}", "--no-ingress")
     with closing(SimCluster(tmp_path, control_plane_kind="simulator")) as cluster:
         desk = Desk(cluster)
-
-        def start_card(program):
-            options = ("--kubeconfig", str(cluster.kubeconfig.with_name("worker.kubeconfig")), "--no-ingress")
-            board = ("--hardware", "devkit", "--sim-i2c", "sht4x")
-            cluster.start("card", "--worker", *options, *board, program=program, keeps=True)
 
         def follows_the_temperature():
             desk.wait(f"{CORE}/pods/rules/proxy/", lambda status: status.get("ready"))
@@ -35,25 +36,14 @@ def test_the_rules_keep_working_at_each_step(tmp_path):
                 desk.send("PUT", f"{HARDWARE}/parts/sht4x", {"temperature_c": temperature})
                 cluster.until(f"the heater is at {level}", lambda level=level: desk.level(HEATER) == level)
 
-        cluster.start("control", *listen, program=old.sim, keeps=True)
-        start_card(old.sim)
-        desk.create("heater", driver="switch", pins={"pin": HEATER})
-        desk.reads(desk.create("air", driver="sht4x", intervalMs=200), temperature_c=22, humidity_pct=45)
-        file.write_text(RULES)
-        cluster.run(str(old.cli), "rules", "apply", str(file))
-        cluster.run(str(old.cli), "devices", "set", "setpoint", "25")
-        follows_the_temperature()
-
-        assert cluster.processes["control"].stop() == 0
         cluster.start("control", *listen, keeps=True)
-        follows_the_temperature()
-        assert "active" in cluster.cli("rules", "list")
-
+        file.write_text(RULES)
         assert "node card runs 0.3.0" in cluster.cli("rules", "apply", str(file), code=1)
 
-        assert cluster.processes["card"].stop() == 0
-        start_card(BIN / "kube32-sim")
+        options = ("--kubeconfig", str(cluster.kubeconfig.with_name("worker.kubeconfig")), "--no-ingress")
+        cluster.start("card", "--worker", *options, "--hardware", "devkit", "--sim-i2c", "sht4x", keeps=True)
         follows_the_temperature()
+        assert "active" in cluster.cli("rules", "list")
 
         assert "restarted" in cluster.cli("rules", "apply", str(file))
         assert desk.level(HEATER) == 1
@@ -69,28 +59,16 @@ def test_the_rules_keep_working_at_each_step(tmp_path):
 
 
 @pytest.mark.tier("nightly")
+@pytest.mark.timeout(3600)
 def test_a_project_moves_with_its_values_once_its_board_is_updated(tmp_path):
-    old, meter = release("cc1eeec1"), {"driver": "pulse-meter", "pins": {"pin": 7}}
+    unpack("cc1eeec1-heating", tmp_path, "simulator")
+    folder = str(tmp_path / "projects/heating")
     with closing(SimCluster(tmp_path, control_plane_kind="simulator")) as cluster:
         house = House(cluster)
         listen = ("--listen", f"127.0.0.1:{own_port()}", "--no-ingress")
-        cluster.start("control", *listen, program=old.sim, keeps=True)
-        join = ("--worker", "--kubeconfig", str(cluster.kubeconfig.with_name("worker.kubeconfig")))
-        cluster.start("old", *join, "--hardware", "devkit", program=old.k32node, keeps=True)
-        rules = (
-            "numbers: {setpoint: {max: 30, initial: 21}}\nrules: [{while: setpoint > 25, then: heater on}]"
-        )
-        folder = house.write("heating", {"heater": switch(HEATER), "meter": meter}, rules)
-        cluster.run(str(old.cli), "deploy", folder, "--node", "old")
-        house.act("setpoint", action="set", value=28)
-        house.act("meter", action="reset", total=777)
-        house.turns("old", HEATER, True)
-
-        assert cluster.processes["control"].stop() == 0
         cluster.start("control", *listen, keeps=True)
         house.add_board("new")
         assert "run kube32-build update old" in house.refusal("deploy", folder, "--node", "new")
-        assert cluster.processes["old"].stop() == 0
         cluster.board("old", "--hardware", "devkit", keeps=True)
         house.turns("old", HEATER, True)
         cluster.cli("deploy", folder, "--node", "new")

@@ -1,6 +1,7 @@
-"""A cluster of be556544, made by that commit's tools and firmware, is upgraded as docs/guide/flashing.md describes.
+"""A cluster of the latest release is upgraded as docs/guide/flashing.md describes, and one of 0.2.0 from its storage.
 
-It is far outside the version window: joining, Leases, node status and the OTA upload work with every release.
+releases/be556544-site.tar.xz has a folder for each control plane, in which the tools and firmware of 0.2.0 did what
+`set_up` does. Then came a SIGTERM for both nodes. Never regenerate it. test_released_nodes.py covers their OTA upload.
 """
 
 import json
@@ -11,13 +12,14 @@ import pytest
 import wasmtime
 
 from tests.conftest import BIN, SimCluster, node_program, own_port
+from tests.e2e.durability.stored import unpack
 from tests.e2e.support.desk import CORE, DEVICES, Desk
 from tests.e2e.support.large_modules import large
 from tests.e2e.support.world import World
-from tests.support.releases import release
+from tests.support.releases import latest
 from tests.wat import serves
 
-pytestmark = pytest.mark.tier("nightly")
+pytestmark = [pytest.mark.tier("nightly"), pytest.mark.timeout(3600)]
 
 # Name: pin, settings, the command before the upgrade, and the state after a restart.
 SWITCHES = {
@@ -57,13 +59,15 @@ class Site:
         return self.cluster.run(str(self.old.cli), *arguments)
 
     def start_control_plane(self, program):
-        role = ["--control-plane", "--psram", "2Mi"] if program == self.old.k32node else []
+        role = ["--control-plane", "--psram", "2Mi"] if program.name == "k32node" else []
         self.cluster.start("control", *role, *self.listen, "--no-ingress", program=program, keeps=True)
 
     def boot_card(self):
+        """After an update, the release's program starts the new one from its slot."""
+        program = self.old.k32node if self.old else node_program()
         options = ["--profile", "board", "--worker-flash", "--hardware", "cardputer-adv", "--no-ingress"]
         options += ["--pods", "8", "--memory", "128Ki", "--console", str(self.cluster.folder / "card.tty")]
-        self.cluster.start("card", "--worker", *options, program=self.old.k32node, keeps=True)
+        self.cluster.start("card", "--worker", *options, program=program, keeps=True)
 
     def provision_card(self):
         issued = json.loads(self.old_cli("node", "invite", "-o", "json"))
@@ -123,10 +127,9 @@ class Site:
 
 @pytest.fixture
 def site(tmp_path, monkeypatch):
-    old = release("be556544")
     monkeypatch.setenv("KUBE32_TRIAL_MS", "1500 120000")
     with closing(SimCluster(tmp_path, control_plane_kind="simulator")) as cluster:
-        yield Site(cluster, old)
+        yield Site(cluster, latest())
 
 
 def set_up(site, control_plane):
@@ -158,12 +161,23 @@ def finish(site):
     assert "0 of " in site.roll_out()
 
 
+@pytest.mark.parametrize("kind", ["simulator", "firmware"])
+def test_the_storage_of_0_2_0_resumes(tmp_path, kind):
+    counts = unpack("be556544-site", tmp_path, kind)["counts"]
+    with closing(SimCluster(tmp_path, control_plane_kind="simulator")) as cluster:
+        site = Site(cluster, None)
+        site.counts = counts
+        site.start_control_plane(node_program() if kind == "firmware" else BIN / "kube32-sim")
+        (tmp_path / "card/settings/api").write_text(f"https://{site.listen[1]}")  # each run has its own port
+        site.boot_card()
+        finish(site)
+
+
 def test_with_a_board_as_control_plane(site):
     set_up(site, site.old.k32node)
-    assert "the control plane runs" in site.cluster.cli("devices", code=1)
+    assert "kept-on" in site.cluster.cli("devices")
     said = site.roll_out()
-    assert said.index("control: running") < said.index("card: running") and "2 of 2 nodes updated" in said
-    assert site.world.pod("migrates")["spec"]["nodeName"] == "control"
+    assert said.index("card: running") < said.index("control: running") and "2 of 2 nodes updated" in said
     finish(site)
 
 
@@ -171,9 +185,8 @@ def test_the_simulator_first(site):
     set_up(site, site.old.sim)
     site.upgrade_simulator()
     site.check(restarted=False)
-    said = site.cluster.cli("deploy", "examples/counter/counter.wasm", "--node", "card", code=1)
-    assert said.endswith("; run kube32-build update card\n")
     assert "1 of 1 nodes updated" in site.roll_out()
+    assert site.world.pod("migrates")["spec"]["nodeName"] == "control"
     finish(site)
 
 

@@ -1,10 +1,8 @@
 """The built-in drivers' modules, without a node."""
 
-import hashlib
-
 import pytest
 import wasmtime
-from tests.support.releases import release
+from tests.e2e.durability.stored import RELEASES
 
 from kube32.contract import LIMITS
 from kube32.contract.devices import DRIVERS, UNLABELED_DIGESTS, driver_module
@@ -84,11 +82,10 @@ def test_a_switch_drives_only_the_restored_level(initial, active, saved, level):
     assert calls == [("k32_gpio_load", 4), ("esp32_gpio_write", 4, level), ("esp32_gpio_set_mode", 4, 1)]
 
 
-@pytest.mark.tier("slow")
 @pytest.mark.parametrize("commit", ["1ae0a7d3", "cd77f52a", "fd5d9d42"])
 def test_the_drivers_of_a_release_without_the_label_are_known(commit):
     """Otherwise an upgraded cluster would keep them."""
-    files = list((release(commit, with_firmware=False).tree / "host/kube32/contract/drivers").glob("*.wasm"))
-    assert files
-    for file in files:
-        assert hashlib.sha256(file.read_bytes()).hexdigest().startswith(UNLABELED_DIGESTS), file.name
+    lines = (RELEASES / f"{commit}-drivers.sha256").read_text().splitlines()
+    assert lines
+    for digest, name in map(str.split, lines):
+        assert digest.startswith(UNLABELED_DIGESTS), name

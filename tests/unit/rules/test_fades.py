@@ -2,7 +2,7 @@
 
 import pytest
 import wasmtime
-from tests.support.releases import release
+from tests.e2e.durability.stored import RELEASES
 from tests.unit.hardware import rig as drivers
 from tests.unit.rules.rig import Rig, compiled
 from tests.unit.rules.sequences import rules, stop
@@ -73,7 +73,7 @@ def test_a_stop_skips_the_last_fade():
 
 @pytest.mark.tier("slow")
 def test_a_running_light_of_0_7_0_gets_only_members_that_it_knows(monkeypatch):
-    file = release("cd77f52a", with_firmware=False).tree / "host/kube32/contract/drivers/light.wasm"
+    file = RELEASES / "cd77f52a-light.wasm"
     released = wasmtime.Module(drivers.ENGINE, file.read_bytes())
     monkeypatch.setattr(drivers, "compiled", lambda _: released)
     site = Site(

@@ -2,7 +2,7 @@
 
 import pytest
 import wasmtime
-from tests.support.releases import release
+from tests.e2e.durability.stored import RELEASES
 from tests.unit.hardware import rig as drivers
 from tests.unit.rules.rig import STARTING
 from tests.unit.rules.sequences import CYCLE, changes_of, rules, running
@@ -278,7 +278,7 @@ def test_a_follower_runs_through_a_handover_that_needs_a_grant():
 
 @pytest.mark.tier("slow")
 def test_drivers_of_0_8_0_are_as_safe_as_they_were(monkeypatch):
-    file = release("fd5d9d42", with_firmware=False).tree / "host/kube32/contract/drivers/switch.wasm"
+    file = RELEASES / "fd5d9d42-switch.wasm"
     released = wasmtime.Module(drivers.ENGINE, file.read_bytes())
     monkeypatch.setattr(drivers, "compiled", lambda _: released)
     others = "when: button.pressed, then: [valve on, relay on]", "when: back-bell.pressed, then: relay off"
