@@ -67,11 +67,12 @@ def test_its_examples_pass_their_tests(tmp_path, latest):
     assert not failures_of(folders)
 
 
-def test_its_other_examples_are_deployable(tmp_path, latest):
+def test_its_prebuilt_modules_are_deployable(tmp_path, latest):
     examples = shutil.copytree(latest.tree / "examples", tmp_path / "examples")
     folders = [file.parent for file in examples.glob("*/*.wasm")]
     assert len(folders) == 10
     for folder in folders:
+        (folder / "devices.yaml").write_text(f"build: {{module: {folder.name}.wasm}}")
         subprocess.run([BIN / "kube32-cli", "deploy", folder, "--dry-run"], capture_output=True, check=True)
 
 
