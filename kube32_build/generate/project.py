@@ -80,6 +80,31 @@ _PSRAM_PROBE = (
     "mspi_timing_enter_high_speed_mode",
     "mspi_timing_psram_tuning",
 )
+# These libraries of ESP-IDF return their errors to the firmware, which reports them. The libraries of the flash, the
+# PSRAM, the radio and the boot are not listed, because only their log explains a board that does not start.
+_QUIET_LIBRARIES = (
+    "mbedcrypto",
+    *(
+        f"__idf_{name}"
+        for name in (
+            "app_update",
+            "bootloader_support",
+            "esp_driver_gpio",
+            "esp_driver_i2c",
+            "esp_driver_ledc",
+            "esp_driver_rmt",
+            "esp_driver_tsens",
+            "esp_driver_uart",
+            "esp_driver_usb_serial_jtag",
+            "esp_event",
+            "esp_hw_support",
+            "esp_netif",
+            "esp_partition",
+            "esp_timer",
+            "lwip",
+        )
+    ),
+)
 
 
 def default_folder(board: Board) -> Path:
@@ -195,6 +220,7 @@ def _facts(board: Board) -> dict[str, object]:
         "descriptors": _descriptors(board),
         "pins": pins,
         "data": _data_facts(board),
+        "quiet_libraries": _quiet_libraries(board),
         "platformio_board": PLATFORMIO_BOARDS[board.chip],
         "flash_mb": board.flash_bytes >> 20,
         "always_internal_bytes": ALWAYS_INTERNAL_BYTES,
@@ -205,6 +231,12 @@ def _facts(board: Board) -> dict[str, object]:
         },
         "options": {name: _option(value) for name, value in sorted(board.sdkconfig.items())},
     }
+
+
+def _quiet_libraries(board: Board) -> tuple[str, ...]:
+    """The libraries that log nothing. Only the control plane needs the flash, and a board file may want the log."""
+    has_own_log_option = any(name.startswith("CONFIG_LOG_") for name in board.sdkconfig)
+    return _QUIET_LIBRARIES if CONTROL_PLANE in board.components and not has_own_log_option else ()
 
 
 def _data_facts(board: Board) -> dict[str, str]:

@@ -371,6 +371,17 @@ def test_each_wrapper_that_the_linker_is_told_of_is_compiled(name):
     assert [function for function in wrapped if f"__wrap_{function}(".encode() not in compiled] == []
 
 
+def test_only_a_control_plane_without_log_options_silences_libraries():
+    def lists(board):
+        return project.files(board, with_sources=False)["CMakeLists.txt"].decode()
+
+    devkit = catalog.board("devkit")
+    assert "LOG_LOCAL_LEVEL=ESP_LOG_NONE" in lists(devkit)
+    assert "__idf_esp_netif" in lists(devkit) and "__idf_esp_psram" not in lists(devkit)
+    assert "LOG_LOCAL_LEVEL" not in lists(replace(devkit, sdkconfig={"CONFIG_LOG_DEFAULT_LEVEL_INFO": True}))
+    assert "LOG_LOCAL_LEVEL" not in lists(catalog.board("cardputer"))
+
+
 def test_a_chip_hashes_through_mbedtls_which_drives_its_sha_unit():
     component = project.files(catalog.board("cardputer"))["components/kube32/CMakeLists.txt"].decode()
     assert re.findall(r"\S+/sha256\.cpp", component) == ["platform/mbedtls/sha256.cpp"]
