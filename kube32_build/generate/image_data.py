@@ -1,19 +1,21 @@
 """The data that a control plane only passes on: the API's documents and the built-in drivers.
 
 A chip's image leaves this data out and names its SHA-256 instead, so the image's signature covers it too. The file is
-a WebAssembly module without code, so that any control plane can store it as a Module before an update.
+a WebAssembly module with a custom section, so that any control plane can store it as a Module before an update.
 """
 
 import hashlib
 from dataclasses import dataclass
 from functools import cache
 
+from wasmtime import wat2wasm
+
 from kube32.contract import devices
 from kube32.formats import leb128
 from kube32_build.generate import delta, documents
 
-_MODULE_HEADER = b"\0asm\x01\0\0\0"
-_EMPTY_MEMORY_SECTION = b"\x05\x03\x01\x00\x00"  # a Module must define a memory
+# A control plane stores only a module that could be a pod. This one fails its start.
+_SMALLEST_POD = '(module (memory 0) (func (export "k32_init") (result i32) i32.const 1))'
 _CUSTOM_SECTION_ID = b"\x00"
 _SECTION_NAME = b"kube32-data"
 
@@ -49,7 +51,7 @@ def build() -> ImageData:
     pieces = dict.fromkeys([documents.base(), *segments, *drivers])
     name = leb128.encode(len(_SECTION_NAME)) + _SECTION_NAME
     section_size = leb128.encode(len(name) + sum(map(len, pieces)))
-    content = bytearray(_MODULE_HEADER + _EMPTY_MEMORY_SECTION + _CUSTOM_SECTION_ID + section_size + name)
+    content = bytearray(wat2wasm(_SMALLEST_POD)) + _CUSTOM_SECTION_ID + section_size + name
     offsets = {}
     for piece in pieces:
         offsets[piece] = len(content)

@@ -15,6 +15,7 @@ from tests.unit.build.device.images import archive, data_mark, write
 from kube32.boards import catalog
 from kube32.console.errors import UserError
 from kube32.contract import limits_for
+from kube32.formats.wasm_module import parse_module
 from kube32.operations.firmware import image_of
 
 DEVKIT = catalog.board("devkit")
@@ -104,5 +105,6 @@ def test_a_board_without_the_control_plane_has_none():
 
 
 @pytest.mark.tier("medium")
-def test_it_is_small_enough_to_be_a_module_on_a_board():
-    assert len(image_data.build().content) <= limits_for("board-psram").module_bytes
+def test_a_board_accepts_it_as_a_module():
+    content = image_data.build().content
+    assert parse_module(content, limits_for("board")).size == len(content)
