@@ -30,8 +30,13 @@ def variables(node):
     return Path(node.machine()["workspace"], "uefi.qcow2")
 
 
-def test_a_guest_of_the_last_release_runs_on_after_the_upgrade_and_migrates_in_both_directions(pair):
-    released = os.environ | {"PYTHONPATH": str(sources(LATEST) / "host")}
+def test_a_guest_of_the_last_release_runs_on_after_the_upgrade_and_migrates_in_both_directions(
+    pair, tmp_path
+):
+    metadata = tmp_path / f"kube32-{LATEST_VERSION}.dist-info/METADATA"  # the runtime reads its version here
+    metadata.parent.mkdir()
+    metadata.write_text(f"Name: kube32\nVersion: {LATEST_VERSION}\n")
+    released = os.environ | {"PYTHONPATH": f"{sources(LATEST) / 'host'}:{tmp_path}"}
     restart(pair.source, released)
     restart(pair.target, released)
     try:

@@ -10,22 +10,11 @@ from functools import partial
 from kube32_build.steps import alone
 
 from kube32.contract import paths
-from tests.e2e.durability import record, record_projects, test_outdated_modules
+from tests.e2e.durability import record, record_projects
 from tests.e2e.durability.stored import RELEASES
 from tests.e2e.durability.test_released_nodes import VERSIONS
-from tests.e2e.support.desk import CORE
 from tests.e2e.support.projects import House, switch
 from tests.support.releases import python_runtime, release
-
-
-def pond(cluster, old):
-    upgrade = test_outdated_modules.Upgrade(cluster)
-    upgrade.deploy_with(old)
-    upgrade.house.wait(
-        f"{CORE}/pods/pump-driver/proxy/", lambda report: report.get("blocked_by") == "dry run"
-    )
-    upgrade.house.turns("card", test_outdated_modules.HEATER, True)
-    record_projects.save(cluster, "facts.json", {"modules": upgrade.modules()})
 
 
 def heating(cluster, old):
@@ -42,8 +31,6 @@ def heating(cluster, old):
 
 
 SCENARIOS = {
-    "fd5d9d42-files": record_projects.files,
-    "fd5d9d42-pond": pond,
     "cd77f52a-files": record_projects.files,
     "cd77f52a-page": record_projects.page,
     "bf2ab460-python": record_projects.python,

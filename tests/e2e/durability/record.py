@@ -43,6 +43,8 @@ def remove_runtime(folder, runtime):
         if file.suffix == ".backup":
             remove_member(file, f"modules/{missing['sha256']}.wasm")
             missing["backups"].append(name)
+        elif file.match(f"code/{missing['sha256']}.*"):  # the translation of a node without flash
+            file.unlink()
         elif content == runtime:
             file.unlink()
             missing["places"].append([name, 0])
