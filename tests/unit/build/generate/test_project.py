@@ -187,7 +187,9 @@ def test_texts_of_a_boards_file_stay_texts(text: str) -> None:
             assert not text.isprintable() and re.search("single lines? of text", str(refused))
             return
         for name, plain in rendered("plain").items():
-            lines, expected = (content.decode().split("\n") for content in (made[name], plain))
+            lines, expected = (
+                content.decode(errors="surrogateescape").split("\n") for content in (made[name], plain)
+            )
             assert len(lines) == len(expected)
             for line, before in zip(lines, expected, strict=True):
                 if before == 'CONFIG_MINE="plain"':
@@ -254,7 +256,7 @@ def test_options_from_older_defaults_do_not_win(tmp_path: Path) -> None:
 
 def test_a_render_that_broke_off_is_done_again(tmp_path: Path) -> None:
     """A limit for files stands for a full disk: the largest cannot be written."""
-    limit = 'ulimit -f 200; exec "$0" -m kube32_build.main render board devkit -o "$1"'
+    limit = 'ulimit -f 100; exec "$0" -m kube32_build.main render board devkit -o "$1"'
     done = subprocess.run(
         ["bash", "-c", limit, sys.executable, str(tmp_path)], capture_output=True, text=True, check=False
     )
