@@ -58,6 +58,10 @@ jobs:
         env:
           BASE: ${{ github.event.pull_request.base.sha || github.event.before }}
           ROTATION: ${{ github.run_number }}
+      - uses: actions/upload-artifact@v7
+        with:
+          name: test-costs
+          path: build/ci/costs-*.tsv
       # Pull requests only read it, so that they do not evict the cache of main.
       - name: Save Kube32's build cache
         if: ${{ !cancelled() && github.event_name == 'push' }}

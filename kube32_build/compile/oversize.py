@@ -12,9 +12,10 @@ from kube32_build.image.firmware_signature import SIGNED_UPDATES
 
 # What each setting frees, rounded down: see "Firmware size" in docs/internals/performance.md.
 _LOG_BYTES = 19_000
+_REDUCED_LOG_BYTES = 6_000
 _MQTT_BYTES = 33_000
 _NATIVE_CODE_BYTES = 38_000
-_CONTROL_PLANE_BYTES = 580_000
+_CONTROL_PLANE_BYTES = 420_000
 _NO_LOG = "CONFIG_LOG_DEFAULT_LEVEL_NONE"
 _ALLOCATED = 0x2
 _NOT_LOADED = ".flash.rodata_noload"
@@ -48,7 +49,8 @@ def advice(board: Board, excess: int) -> str:
 def _savings(board: Board) -> dict[str, int]:
     found = {}
     if not board.sdkconfig.get(_NO_LOG):
-        found[f"`sdkconfig: {{{_NO_LOG}: y}}` (no log from ESP-IDF)"] = _LOG_BYTES
+        log_bytes = _REDUCED_LOG_BYTES if project.quiet_libraries(board) else _LOG_BYTES
+        found[f"`sdkconfig: {{{_NO_LOG}: y}}` (no log from ESP-IDF)"] = log_bytes
     if "mqtt" in board.components:
         found[f"{_without(board, 'mqtt')} (no MQTT bridge)"] = _MQTT_BYTES
     if board.native_code:

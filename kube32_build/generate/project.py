@@ -220,7 +220,7 @@ def _facts(board: Board) -> dict[str, object]:
         "descriptors": _descriptors(board),
         "pins": pins,
         "data": _data_facts(board),
-        "quiet_libraries": _quiet_libraries(board),
+        "quiet_libraries": quiet_libraries(board),
         "platformio_board": PLATFORMIO_BOARDS[board.chip],
         "flash_mb": board.flash_bytes >> 20,
         "always_internal_bytes": ALWAYS_INTERNAL_BYTES,
@@ -233,7 +233,7 @@ def _facts(board: Board) -> dict[str, object]:
     }
 
 
-def _quiet_libraries(board: Board) -> tuple[str, ...]:
+def quiet_libraries(board: Board) -> tuple[str, ...]:
     """The libraries that log nothing. Only the control plane needs the flash, and a board file may want the log."""
     has_own_log_option = any(name.startswith("CONFIG_LOG_") for name in board.sdkconfig)
     return _QUIET_LIBRARIES if CONTROL_PLANE in board.components and not has_own_log_option else ()
