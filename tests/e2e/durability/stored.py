@@ -24,11 +24,8 @@ with_and_without_runtime = pytest.mark.parametrize(
 
 
 def find(name):
-    if found := next(RELEASES.glob(f"{name}.*z"), None):
-        return found
-    from tests.e2e.durability import pending
-
-    return pending.create(name)
+    (found,) = RELEASES.glob(f"{name}.*z")
+    return found
 
 
 def unpack(archive, folder, kind=None):

@@ -20,7 +20,7 @@ from kube32.model.objects import is_true
 from kube32.model.releases import is_behind
 from tests.conftest import BIN, own_port
 from tests.e2e.durability.exchanges import Request, serving, serving_as_control_plane
-from tests.e2e.durability.stored import RELEASES, find
+from tests.e2e.durability.stored import find
 from tests.e2e.support.devkit import JOIN
 from tests.support.releases import LATEST
 
@@ -36,13 +36,7 @@ VERSIONS = {
 }
 IMAGE = f"K32_FIRMWARE:kind=native;version=v{__version__};K32_IMAGE:board=native;components={CONTROL_PLANE};".encode()
 IMAGE += bytes(range(256)) * 400
-RECORDED = [commit for commit in VERSIONS if (RELEASES / f"{commit}-requests.json.xz").exists()]
-NEEDS_A_BUILD = [pytest.mark.tier("nightly"), pytest.mark.timeout(3600)]  # see pending.py
-every_release = pytest.mark.parametrize(
-    "commit",
-    [pytest.param(commit, marks=() if commit in RECORDED else NEEDS_A_BUILD) for commit in VERSIONS],
-    ids=VERSIONS.get,
-)
+every_release = pytest.mark.parametrize("commit", VERSIONS, ids=VERSIONS.get)
 
 
 def recording(commit):
@@ -115,7 +109,7 @@ def check_upload(requests, recorded, path):
 
 
 def test_the_latest_release_has_a_recording():
-    assert LATEST in RECORDED
+    assert LATEST in VERSIONS and recording(LATEST)
 
 
 @every_release
