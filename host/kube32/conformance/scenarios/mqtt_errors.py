@@ -16,6 +16,7 @@ from kube32.conformance.session import OCTETS
 from kube32.contract.mqtt import BOUNDS, ENTITIES
 
 _ACCEPTED = b"\x20\x02\x00\x00"
+_SUBSCRIBE = 0x82
 _PINGREQ = 0xC0
 
 
@@ -82,6 +83,17 @@ async def protocol(site: Site) -> None:
             writer.transport.abort()
 
 
+def _refusal_of(subscribe: bytes) -> bytes:
+    """The SUBACK that refuses each filter of a SUBSCRIBE packet. MQTT requires one return code for each."""
+    packet_id, filters = subscribe[:2], subscribe[2:]
+    codes = b""
+    while filters:
+        topic_bytes = int.from_bytes(filters[:2])
+        filters = filters[2 + topic_bytes + 1 :]
+        codes += b"\x80"
+    return bytes([0x90, len(packet_id + codes)]) + packet_id + codes
+
+
 async def _refusing_broker(site: Site, **settings: str) -> list[list[int]]:
     """Connects to a broker that refuses subscriptions. Returns a growing list of each connection's packet types."""
     connections: list[list[int]] = []
@@ -97,8 +109,10 @@ async def _refusing_broker(site: Site, **settings: str) -> list[list[int]]:
                     size = size & 0x7F | (await reader.readexactly(1))[0] << 7
                 content = await reader.readexactly(size)
                 kinds.append(kind)
-                replies = {0x10: _ACCEPTED, 0x82: b"\x90\x03" + content[:2] + b"\x80", _PINGREQ: b"\xd0\x00"}
-                writer.write(replies.get(kind, b""))
+                if kind == _SUBSCRIBE:
+                    writer.write(_refusal_of(content))
+                else:
+                    writer.write({0x10: _ACCEPTED, _PINGREQ: b"\xd0\x00"}.get(kind, b""))
 
     server = await asyncio.start_server(serve, HOST, 0)
     site.s.cleanup.callback(server.close)
