@@ -174,7 +174,7 @@ if(KUBE32_MBEDTLS OR NOT KUBE32_CAPPED)
     platform/posix/receive_window.cpp platform/posix/send_queue.cpp platform/posix/system.cpp)
   sources_below(NODE src/api src/client src/controllers src/hardware src/kubelet src/mqtt src/proxy node)
   list(FILTER NODE EXCLUDE REGEX "/src/kubelet/native/") # only a chip can run native code
-  add_library(kube32_node STATIC ${NODE})
+  add_library(kube32_node STATIC ${NODE} platform/posix/image_data.cpp)
   target_include_directories(kube32_node PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
   if(KUBE32_CAPPED)
     target_include_directories(kube32_net SYSTEM PUBLIC ${KUBE32_MBEDTLS}/include)

@@ -22,6 +22,7 @@ HEADERS = (
     "columns.inc",
     "served_documents.inc",
     "image_data.inc",
+    "image_data_content.inc",
     "migration.hpp",
     "workloads.hpp",
 )
@@ -64,7 +65,6 @@ def context(board: Board) -> dict[str, Any]:
         "documents": documents.embedded("esp-idf/xtensa" if board.is_esp else None),
         "document_base": documents.base(),
         "image_data": image_data.build(),
-        "is_data_separate": board.is_esp,
         "data_slot_offset": DATA_SLOT_OFFSET,
         "scalars": [_scalar(name) for name in scalars.GO_TYPES],
         "go_types": scalars.GO_TYPES.values(),

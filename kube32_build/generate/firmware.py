@@ -35,8 +35,8 @@ from kube32_build.generate import delta, hardware, message_arguments, message_fr
 from kube32_build.generate.templating import environment
 
 TASKS = paths.FIRMWARE / "tasks.yaml"
-# What only builds for this machine read: they have the heap of one board.
-OF_THIS_MACHINE = "board_heap.hpp"
+# What only builds for this machine read: they have the heap of one board, and contain their image's data.
+OF_THIS_MACHINE = ("board_heap.hpp", "api_image_data_content.inc")
 _PLACE = re.compile(r"\{\{|\}\}|\{(\w+)\}")
 _IN_LITERAL = [chr(b) if 32 <= b < 127 and chr(b) not in '"\\?' else f"\\{b:03o}" for b in range(256)]
 # Words of C++ that a text of the contract may have as its name.
@@ -138,7 +138,7 @@ def render(facts: catalog.Board) -> dict[str, str]:
     jinja = environment()
     names = (
         "board.hpp",
-        OF_THIS_MACHINE,
+        "board_heap.hpp",
         "limits.hpp",
         "messages.hpp",
         "message_fragments.hpp",

@@ -151,7 +151,7 @@ def files(board: Board, with_sources: bool = True) -> dict[str, bytes]:
     component = _digest(found[f"{COMPONENT}/CMakeLists.txt"] + found[f"{COMPONENT}/flags.cmake"])
     found["CMakeLists.txt"] += f"# Digest of the component's CMake files: {component}\n".encode()
     for name, text in firmware.render(board).items():
-        if name == firmware.OF_THIS_MACHINE:
+        if name in firmware.OF_THIS_MACHINE:
             continue
         found[f"{COMPONENT}/generated/kube32/generated/{name}"] = text.encode()
     if with_sources:

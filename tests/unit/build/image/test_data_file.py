@@ -78,9 +78,9 @@ def test_an_image_that_names_none_ignores_the_file(tmp_path):
 def test_a_project_names_it_and_both_build_tools_flash_it(tmp_path):
     project.write(DEVKIT, tmp_path)
     data = (tmp_path / "kube32-data.bin").read_bytes()
-    header = (tmp_path / "components/kube32/generated/kube32/generated/api_image_data.inc").read_bytes()
-    assert data_mark(data) in header
-    assert len(header) < 1000  # it does not contain the data
+    (header,) = tmp_path.glob("components/kube32/generated/kube32/generated/api_image_data*")
+    assert data_mark(data) in header.read_bytes()
+    assert header.stat().st_size < 1000  # it does not contain the data
     assert f"flash_target_image(flash data {DATA_AT:#x} " in (tmp_path / "CMakeLists.txt").read_text()
     assert "extra_scripts = pre:flash_data.py" in (tmp_path / "platformio.ini").read_text()
 

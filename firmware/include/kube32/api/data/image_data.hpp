@@ -8,7 +8,7 @@
 
 namespace kube32::platform {
 
-// Only a chip defines this function. It returns false if the chip lacks the data.
+// Returns false if a chip lacks the data.
 bool read_image_data(size_t offset, MutableBytes into);
 
 } // namespace kube32::platform
