@@ -52,7 +52,9 @@ def read(path: Path) -> FirmwareImage:
 
 
 def read_with_data(path: Path) -> FirmwareImage:
-    """Returns the image in a file, with the data file beside it if it needs one. Raises UserError."""
+    """Returns the image in a file or an image folder, with its data file if it needs one. Raises UserError."""
+    if path.is_dir():
+        path = path / "kube32.bin"
     beside = filter(Path.is_file, [path.with_name(DATA_FILE)])
     return with_data(read(path), map(_content_of, beside))
 
@@ -77,12 +79,14 @@ def with_data(image: FirmwareImage, candidates: Iterable[bytes]) -> FirmwareImag
     wanted = data_sha256(image.content)
     if not wanted:
         return image
+    cause = "there is none"
     for data in candidates:
         if hashlib.sha256(data).hexdigest() == wanted:
             return replace(image, data=data)
+        cause = "the one there is damaged or from another build"
     raise UserError(
-        f"{image.path} needs the {DATA_FILE} of the same build beside it, which is missing, damaged or from "
-        "another build"
+        f"{image.path} needs the {DATA_FILE} of the same build beside it, but {cause}. "
+        "Copy it from that build's image folder or archive"
     )
 
 

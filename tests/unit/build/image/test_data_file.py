@@ -62,10 +62,13 @@ def test_an_update_takes_it_from_beside_the_image_or_from_the_archive(tmp_path):
     assert update._given(archive(tmp_path, data=DATA), "").data == DATA
     folder = tmp_path / "unpacked/kube32-devkit"
     assert image_of(folder / "kube32.bin").data == DATA
-    for spoil in (lambda file: file.write_bytes(DATA[:-1]), lambda file: file.unlink()):
-        spoil(folder / "kube32-data.bin")
-        with pytest.raises(UserError, match=r"needs the kube32-data\.bin of the same build beside it"):
-            image_of(folder / "kube32.bin")
+    assert image_of(folder) == image_of(folder / "kube32.bin")
+    (folder / "kube32-data.bin").write_bytes(DATA[:-1])
+    with pytest.raises(UserError, match=r"needs the kube32-data\.bin .* damaged or from another build"):
+        image_of(folder / "kube32.bin")
+    (folder / "kube32-data.bin").unlink()
+    with pytest.raises(UserError, match=r"needs the kube32-data\.bin .* there is none"):
+        image_of(folder / "kube32.bin")
 
 
 def test_an_image_that_names_none_ignores_the_file(tmp_path):
