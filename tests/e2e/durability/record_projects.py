@@ -5,7 +5,7 @@ import signal
 import time
 
 from tests.conftest import own_port
-from tests.e2e.durability import test_files_upgrade, test_page_upgrade, test_python_upgrade
+from tests.e2e.durability import projects as shared
 from tests.e2e.python.cluster import write
 from tests.e2e.support.desk import CORE
 from tests.e2e.support.page import PASSWORD, Phone, import_a_day
@@ -158,29 +158,29 @@ def wall(cluster, release):
 
 
 def files(cluster, release):
-    start(cluster, release, *test_files_upgrade.options_of(cluster))
-    save(cluster, "facts.json", {"tree": test_files_upgrade.fill(cluster, release)})
+    start(cluster, release, *shared.options_of(cluster))
+    save(cluster, "facts.json", {"tree": shared.fill(cluster, release)})
 
 
 def page(cluster, release):
     house = House(cluster)
-    start(cluster, release, *test_page_upgrade.OPTIONS)
+    start(cluster, release, *shared.PAGE_OPTIONS)
     said = cluster.run(str(release.cli), "deploy", write(cluster.folder / "pond", POND))
     phone = Phone(said).wait(cluster).log_in()
     series = phone.history().legend["series"]
     import_a_day(house, phone, len(series))
     house.act("relays", action="set", pump=True, lamp=True)
-    house.turns("control", test_page_upgrade.PUMP, True)
+    house.turns("control", shared.PUMP, True)
     save(cluster, "facts.json", {"series": series, "key": phone.key, "time": time.time()})
 
 
 def python(cluster, release, projects=(("heating", HEATING), ("shed", SHED))):
     house = House(cluster)
-    start(cluster, release, *test_python_upgrade.options_of(cluster))
+    start(cluster, release, *shared.options_of(cluster))
     for name, project in projects:
         cluster.run(str(release.cli), "deploy", write(cluster.folder / name, project))
     house.wait(f"{CORE}/services/heating/proxy/save", lambda response: response.get("durable"))
     house.act("holiday", action="set", on=True)
     house.act("setpoint", action="set", value=28)
-    test_python_upgrade.check(house)
+    shared.check_heating(house)
     cluster.run(str(release.cli), "backup", "create", str(cluster.folder / "cluster.backup"))

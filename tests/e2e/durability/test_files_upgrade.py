@@ -4,44 +4,16 @@ releases/COMMIT-files.tar.xz has a folder for each control plane, from `files` i
 The nodes of 0.6.0 stored no folders, so its archive lacks the second batch of `fill`. Never regenerate them.
 """
 
-import json
 from contextlib import closing
 
 import pytest
 
 from tests.conftest import SimCluster, own_port
+from tests.e2e.durability.projects import fill, options_of, run
 from tests.e2e.durability.stored import put_runtime_back, unpack
-from tests.e2e.python.cluster import write
 from tests.support.releases import latest
-from tests.unit.python import file_operations
 
 pytestmark = [pytest.mark.tier("nightly"), pytest.mark.both_control_planes, pytest.mark.timeout(3600)]
-PROXY = "/api/v1/namespaces/default/services/files/proxy/"
-
-
-def options_of(cluster):
-    return ["--hardware", "devkit", *["--enable-flash"] * (cluster.control_plane_kind == "firmware")]
-
-
-def run(cluster, *batch):
-    def attempt():
-        status, _, body = cluster.http("POST", PROXY, json.dumps(batch).encode())
-        return status == 200 and json.loads(body)
-
-    return cluster.until("the program responds", attempt)
-
-
-def fill(cluster, release):
-    """Returns the tree of the stored files."""
-    project = {"main.py": file_operations.SERVER, "devices.yaml": "storage: true"}
-    cluster.run(str(release.cli), "deploy", write(cluster.folder / "files", project))
-    saves = [("save", name, "w", 1, 900) for name in ("logs/a", "logs/old/b", "top")]
-    *results, stored = run(cluster, *saves, ("mkdir", "empty"), ("tree",))
-    assert results == [None] * 4 and set(stored) == {"logs", "top", "empty"}
-    emptied = [("save", "empty/day/c", "w", 2, 7), ("remove", "empty/day/c")]
-    *results, stored = run(cluster, *emptied, ("rename", "logs/old", "logs/older"), ("tree",))
-    assert results == [None] * 3 and stored["empty"] == {"day": {}} and "b" in stored["logs"]["older"]
-    return stored
 
 
 def check_old_runtime(cluster, stored):

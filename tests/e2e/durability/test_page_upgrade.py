@@ -11,14 +11,12 @@ from contextlib import closing, contextmanager
 import pytest
 
 from tests.conftest import SimCluster, own_port
+from tests.e2e.durability.projects import LAMP, PAGE_OPTIONS, PUMP
 from tests.e2e.durability.stored import put_runtime_back, unpack
 from tests.e2e.support.clocks import make_clocks
 from tests.e2e.support.desk import CORE
 from tests.e2e.support.page import OLD_VALUE, Phone
 from tests.e2e.support.projects import House
-
-PUMP, LAMP = 15, 16
-OPTIONS = ("--hardware", "devkit", "--enable-flash")
 
 
 @contextmanager
@@ -29,7 +27,7 @@ def upgraded(folder, kind, facts, project):
     with closing(SimCluster(folder, control_plane_kind=kind)) as cluster:
         with clocks.used():
             cluster.start(
-                "control", *OPTIONS, "--listen", f"127.0.0.1:{own_port()}", "--no-ingress", keeps=True
+                "control", *PAGE_OPTIONS, "--listen", f"127.0.0.1:{own_port()}", "--no-ingress", keeps=True
             )
         house = House(cluster)
         (port,) = house.items(f"{CORE}/services")[f"{project}-page"]["spec"]["ports"]

@@ -12,38 +12,16 @@ from contextlib import closing
 import pytest
 
 from tests.conftest import SimCluster, own_port
+from tests.e2e.durability.projects import HEATER, HEATING_PUMP, check_heating, options_of, projects_of
 from tests.e2e.durability.stored import put_runtime_back, unpack
-from tests.e2e.python.cluster import ask
-from tests.e2e.support.desk import CORE
 from tests.e2e.support.projects import House
 
 pytestmark = [pytest.mark.tier("nightly"), pytest.mark.both_control_planes, pytest.mark.timeout(3600)]
-HEATER = 4
-PUMP = 5
-
-
-def options_of(cluster):
-    return ["--hardware", "devkit", *["--enable-flash"] * (cluster.control_plane_kind == "firmware")]
 
 
 def start(house):
     listen = ("--listen", f"127.0.0.1:{own_port()}", "--no-ingress")
     house.cluster.start("control", *listen, *options_of(house.cluster), keeps=True)
-
-
-def projects_of(house):
-    return [name for name in ("heating", "shed") if (house.cluster.folder / name).exists()]
-
-
-def check(house):
-    assert ask(house.cluster, "heating") == {"saved": "by the release"}
-    assert house.readings("setpoint") == {"value": 28}
-    assert house.readings("holiday") == {"on": True}
-    house.turns("control", HEATER, True)
-    house.wait(f"{CORE}/services/pump/proxy/", lambda report: report.get("blocked_by") == "away")
-    assert not house.is_high("control", PUMP)
-    if "shed" in projects_of(house):
-        assert ask(house.cluster, "shed") == ["a secret"]
 
 
 @pytest.fixture(params=["a4a57663", "bf2ab460", "147d37c5"])
@@ -58,15 +36,15 @@ def house(request, tmp_path, control_plane_kind):
 def test_it_continues_and_is_adopted_by_its_folder(house):
     cli = house.cluster.cli
     start(house)
-    check(house)
+    check_heating(house)
     for name in projects_of(house):
         cli("deploy", str(house.cluster.folder / name))
     assert [item["name"] for item in json.loads(cli("projects", "-o", "json"))["items"]] == projects_of(house)
-    check(house)
+    check_heating(house)
     if "shed" in projects_of(house):
         cli("remove", "shed", "--yes")  # the shared pump must stay
     house.act("holiday", action="set", on=False)
-    house.turns("control", PUMP, True)
+    house.turns("control", HEATING_PUMP, True)
     house.act("setpoint", action="set", value=20)
     house.turns("control", HEATER, False)
 
@@ -79,4 +57,4 @@ def test_its_backup_restores(house, control_plane_kind):
         "backup", "restore", str(folder / "cluster.backup"), "--data-dir", str(folder / "control"), *board
     )
     start(house)
-    check(house)
+    check_heating(house)
