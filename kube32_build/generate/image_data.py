@@ -8,8 +8,6 @@ import hashlib
 from dataclasses import dataclass
 from functools import cache
 
-from wasmtime import wat2wasm
-
 from kube32.contract import devices
 from kube32.formats import leb128
 from kube32_build.generate import delta, documents
@@ -46,6 +44,8 @@ def driver_tree() -> list[tuple[str, int, bytes]]:
 @cache
 def build() -> ImageData:
     """Builds the file, which is the same for all boards."""
+    from wasmtime import wat2wasm  # slow to import, and most commands render nothing
+
     segments = [segment for document in documents.of_kinds() for segment in document.segments]
     drivers = [encoded for _, _, encoded in driver_tree()]
     pieces = dict.fromkeys([documents.base(), *segments, *drivers])

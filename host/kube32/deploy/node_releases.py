@@ -15,7 +15,6 @@ from kube32.model.devices import home_of
 from kube32.model.objects import node_of, spec_of
 from kube32.model.releases import is_before, min_release, node_version
 from kube32.page import module as page
-from kube32.python import runtime
 from kube32.rules import objects as rules
 
 
@@ -71,6 +70,8 @@ def _driver_modules(cluster: Cluster, plan: Plan) -> Iterator[tuple[str, str, by
             continue
         spec, title = spec_of(step.after), f"device/{step.name}"
         if "python" in spec:
+            from kube32.python import runtime  # it imports wasmtime, which a project without code never needs
+
             yield step.node, title, runtime.runtime().data
         elif plan.program and plan.program.main is step.manifest:
             yield step.node, title, plan.program.data
