@@ -46,7 +46,6 @@ DESCRIPTIONS = {
         "Where `setup` looks for [released images](../guide/flashing.md#released-images). Empty disables the lookup."
     ),
     "PLATFORMIO_CORE_DIR": "PlatformIO's data directory. Default: `~/.platformio`.",
-    "PLATFORMIO_SETTING_FORCE_VERBOSE": "Internal: a build sets it to false, because the verbose mode fails.",
     "SOURCE_DATE_EPOCH": "Timestamp for reproducible output of `kube32-build release`.",
     "SYSTEMDRIVE": "On Windows, the drive of a [substitute build folder](../guide/install.md#build-folders).",
 }

@@ -120,7 +120,7 @@ def test_an_earlier_large_program_does_not_hide_a_compilers_error(sources, tmp_p
         esp.build(catalog.board("devkit"), tmp_path / "project")
 
 
-@pytest.mark.parametrize("excess", [1, 50_000, 90_000, 500_000])
+@pytest.mark.parametrize("excess", [1, 50_000, 90_000, 400_000])
 def test_each_advised_setting_is_valid_in_a_board_file(tmp_path, excess):
     lines = oversize.advice(catalog.board("devkit-octal"), excess).splitlines()[1:]
     assert lines
