@@ -106,7 +106,7 @@ def report(temperature):
 
 def test_the_fan_follows_a_limit_from_mqtt():
     calls = []
-    pod = Pod(example("home/fan/limit"), k32_http_call=http_server(calls, lambda call: (200, report(26))))
+    pod = Pod(example("home/fan/limit"), answer=http_server(calls, lambda call: (200, report(26))))
     pod.run(11_000).event("mqtt.home/fan/limit", b"27.5")
     pod.run(10_000)
     assert [json.loads(body)["on"] for method, _, _, body in calls if method == "POST"] == [True, False]

@@ -38,7 +38,7 @@ def test_impossible_wiring_is_refused(section, cause):
 @pytest.mark.parametrize(("name", "own"), [("devkit", set()), ("cardputer", {"audio", "card", "panel"})])
 def test_an_image_has_only_its_boards_drivers_and_pins(name, own):
     board = catalog.board(name)
-    rendered = b"".join(project.files(board, with_sources=False).values()).decode()
+    rendered = b"".join(project.files(board, with_sources=False).values()).decode("latin-1")
     assert (
         set(re.findall(r"driver_(\w+)\.cpp", rendered))
         == {"buses", "line", "pins", "pulses", "spi", "strip"} | own
