@@ -2,7 +2,6 @@
 
 import json
 import os
-import struct
 import subprocess
 
 import pytest
@@ -12,6 +11,7 @@ from kube32.python.packing import archive
 from tests.conftest import BIN, node_program
 from tests.e2e.python.cluster import write
 from tests.patience import PATIENCE_S
+from tests.unit.python.http_rig import http_server
 from tests.unit.python.project_rig import App, project
 from tests.unit.python.rig import NOENT
 
@@ -128,17 +128,16 @@ def test_an_event_waits_for_two_seconds_at_most(tmp_path):
 def with_devices(tmp_path, main, report_at):
     """`report_at` gives each Device's response at a time. `app.commands` has the times of the commands."""
     commands = []
+    app = None
 
-    def call(pod, method, ml, url, ul, headers, hl, body, bl, out, capacity, length, timeout_ms):
-        assert "X-Kube32-Device" in pod.text(headers, hl)
-        status, report = report_at(pod.now_ms)
-        if report:
-            data = json.dumps(report).encode()
-            pod.write(out, data)
-            pod.write(length, struct.pack("<I", len(data)))
-        if bl:
-            commands.append(pod.now_ms)
-        return status
+    def respond(call):
+        _, _, headers, body = call
+        assert "X-Kube32-Device" in headers
+        now_ms = app.now_ms if app else 0
+        status, report = report_at(now_ms)
+        if body:
+            commands.append(now_ms)
+        return status, json.dumps(report).encode() if report else b""
 
     head = "import time\nfrom kube32 import Device, route\n"
     attempt = (
@@ -146,7 +145,7 @@ def with_devices(tmp_path, main, report_at):
         "    try:\n        print(call(), time.ticks_ms() // 1000)\n"
         "    except OSError as error:\n        print(error, time.ticks_ms() // 1000)\n"
     )
-    app = start(tmp_path, head + attempt + main, DEVICES, k32_http_call=call)
+    app = start(tmp_path, head + attempt + main, DEVICES, answer=http_server([], respond))
     app.commands = commands
     return app
 
