@@ -2,6 +2,7 @@
 
 import json
 import os
+import struct
 import subprocess
 
 import pytest
@@ -139,13 +140,21 @@ def with_devices(tmp_path, main, report_at):
             commands.append(now_ms)
         return status, json.dumps(report).encode() if report else b""
 
+    def call(pod, method, ml, url, ul, headers, hl, body, bl, out, capacity, length, timeout_ms):
+        """The runtime asks a starting Device through k32_http_call, and the library opens its calls."""
+        status, data = respond((None, None, pod.text(headers, hl), bl))
+        if data:
+            pod.write(out, data)
+            pod.write(length, struct.pack("<I", len(data)))
+        return status
+
     head = "import time\nfrom kube32 import Device, route\n"
     attempt = (
         "def attempt(call):\n"
         "    try:\n        print(call(), time.ticks_ms() // 1000)\n"
         "    except OSError as error:\n        print(error, time.ticks_ms() // 1000)\n"
     )
-    app = start(tmp_path, head + attempt + main, DEVICES, answer=http_server([], respond))
+    app = start(tmp_path, head + attempt + main, DEVICES, k32_http_call=call, answer=http_server([], respond))
     app.commands = commands
     return app
 
