@@ -109,7 +109,7 @@ endpoints:
   firmware:
     methods: [GET, PUT]
     path: []
-    note: "GET: what runs, and what would fit; PUT: the body is an image, and the answer comes before the node starts anew. The running image's data file is stored without a restart"
+    note: "GET: what runs, and what would fit; PUT: the body is an image, and the response precedes the reboot. The running image's data file is stored without a restart"
     parameters:
       sha256:  "of the image, in hex: nothing is written without it, and nothing else is started"
       version: "of the image, for people"
