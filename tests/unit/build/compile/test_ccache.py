@@ -91,6 +91,22 @@ def test_a_second_clone_compiles_nothing_and_still_notices_an_error_in_a_header(
     assert run_clone("second", {HEADER: SOURCES[HEADER].replace("42", "43")}, definitions) == 43
 
 
+@pytest.mark.parametrize("hiding", ["src/base/answer.hpp", "include/cstdlib"])
+def test_a_new_header_that_hides_another_reaches_a_second_clone(run_clone, hiding):
+    source = {"src/base/answer.cpp": "#include <cstdlib>\n" + SOURCES["src/base/answer.cpp"]}
+    plain = ["-DCMAKE_DISABLE_PRECOMPILE_HEADERS=ON"]
+    assert run_clone("first", source, plain) == 42
+    with pytest.raises(UserError, match="planted"):
+        run_clone("second", source | {hiding: "#error planted\n"}, plain)
+
+
+def test_a_new_header_with_its_own_name_keeps_the_cache(run_clone):
+    assert run_clone("first") == 42
+    misses = counter("cache_miss")
+    assert run_clone("second", {"include/unused.hpp": "#error unused\n"}) == 42
+    assert counter("cache_miss") == misses
+
+
 def test_a_change_inside_a_precompiled_header_reaches_its_users(run_clone):
     listed = (FIRMWARE / "CMakeLists.txt").read_text()
     precompiled = {"CMakeLists.txt": listed.replace("<algorithm>", "<answer.hpp>")}
