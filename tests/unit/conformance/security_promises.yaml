@@ -17,12 +17,12 @@ Threat model:
     scenarios: [protections/ingresses, protections/services, protections/containers, protections/pod-security, protections/single-pod-claims]
     tests:
       - tests/e2e/security/test_stored_protections.py
-  An expiring token that pins the cluster CA:
+  an expiring token that pins the cluster CA:
     scenarios: [identity/invitations, identity/invalid-joins]
     tests:
       - tests/e2e/control_plane/test_identity.py::test_an_invitation_expires_and_cannot_be_extended
       - tests/unit/sim/test_joining.py::test_another_cluster_is_refused_before_it_is_told_the_secret
-  Mutual TLS, also on boards without PSRAM:
+  mutual TLS, also on boards without PSRAM:
     scenarios: [workers/local-ports, identity/node-certificates]
     tests:
       - tests/unit/api/nodes/test_kubelets.py
@@ -30,32 +30,32 @@ Threat model:
     scenarios: [node-access/own-objects, node-access/pod-writes, node-requests/proxy]
   reads only the Secrets and snapshots of its own pods:
     scenarios: [node-access/reads]
-  are beyond its control:
+  are beyond a node's control:
     scenarios: [node-access/own-objects]
-  WebAssembly sandbox, memory limits, execution budgets, explicit grants:
+  WebAssembly sandbox, with a memory limit, execution budgets and explicit grants:
     scenarios: [lifecycle/endings, abi/module-checks, abi/grants, abi/requests, calls/api-server, sections/forged]
-  unless egress rules limit them:
+  Egress rules limit the destinations of a pod:
     scenarios: [egress/service-rules, egress/outside-hosts]
   A socket needs a capability and a grant, and never reaches a port of Kube32:
     scenarios: [sockets/arguments, socket-refusals/defaults, socket-refusals/allow-list]
-  TLS verifies the server, unless the program sets `CERT_NONE`:
+  TLS client verifies the server, unless the program sets `CERT_NONE`:
     scenarios: [socket-trust/dates-and-names, socket-trust/given-roots, socket-trust/public]
     tests:
       - tests/e2e/pods/test_public_roots.py
   "`requests` follows no redirect to another host of the cluster":
     tests:
       - tests/unit/python/test_requests.py::test_a_redirect_to_another_host_loses_the_credentials_and_stays_outside_the_cluster
-  Pods reach only those of their own namespace:
+  Pods reach only the Devices of their own namespace:
     scenarios: [reach/other-namespaces]
-  Operating one through the API requires `pods/proxy` or `services/proxy`:
+  Operating a Device through the API requires `pods/proxy` or `services/proxy`:
     scenarios: [access/viewer, access/monitoring-user, ingress/cross-site-commands]
   The role `view` can only read:
     scenarios: [access/viewer, api/read-only-user]
   '`dev` and `repl` require `patch` on the Pod':
     scenarios: [access/viewer, node-access/pod-writes]
-  A pod reads and writes only that of its own workload:
+  A pod reads and writes only the saved state of its own workload:
     scenarios: [saved-state/belongs-to-the-workload]
-  Only cluster administrators set the broker:
+  Only cluster administrators set the MQTT broker:
     scenarios: [access/viewer, node-access/matrix]
   through MQTT cannot reach discovery topics or the Devices of other namespaces:
     scenarios: [mqtt/grants, mqtt-errors/own-drivers]
@@ -63,7 +63,7 @@ Threat model:
     scenarios: [firmware/board-without-psram]
     tests:
       - firmware/tests/node/code_cache_test.cpp
-  Headers with control characters are omitted:
+  omits a pod's response headers if they have control characters:
     scenarios: [abi/responses]
     tests:
       - tests/e2e/security/test_response_splitting.py::test_a_pod_sets_valid_headers_only
@@ -74,24 +74,24 @@ Threat model:
   print control characters as:
     tests:
       - tests/e2e/security/test_terminal.py
-  Loopback only by default on a computer:
+  these ports listen only on loopback by default:
     tests:
       - tests/e2e/cli/test_life_cycle.py::test_a_cluster_lives_in_the_background
       - tests/e2e/security/test_listeners.py
-  They serve only what an Ingress or a Service opens, and ingress rules apply:
+  serve only what an Ingress, a Service or a pod opens, and ingress rules apply:
     scenarios: [ingress/rules, reach/clients, reach/host-ports, streams/events, streams/policies]
-  The URL is in no command line:
+  URL is in no command line:
     tests:
       - tests/e2e/cli/test_ui.py::test_the_browser_gets_a_private_file_instead_of_the_token
-  Loopback, single-use URL, origin checks:
+  listens on loopback, has a single-use URL, and checks the origin:
     tests:
       - tests/e2e/cli/test_ui.py::test_one_browser_is_let_in_and_nobody_else
-  Owner-only file permissions:
+  owner-only permissions:
     scenarios: [workers/restart]
     tests:
       - tests/unit/api/identity/test_credentials.py::test_what_is_on_disk_is_private_and_holds_no_nodes_token
       - tests/e2e/control_plane/test_command_line.py::test_credentials_are_private_and_ephemeral_never_deletes_a_cluster
-  Only cluster administrators can create one:
+  Only cluster administrators can create a backup:
     scenarios: [access/viewer, node-access/matrix]
     tests:
       - tests/e2e/durability/test_cluster_backup.py::test_a_role_that_names_the_route_is_not_enough
@@ -103,17 +103,17 @@ Threat model:
   requires an RSA-3072 signature of your key:
     tests:
       - tests/e2e/security/test_signed_updates.py
-  The log endpoint admits only the API server's certificate; pulls verify digests:
+  log endpoint admits only the API server's certificate, and each pull verifies its digest:
     tests:
       - tests/fleet/test_bridge.py::test_logs_are_streamed_to_the_api_server_alone
       - tests/unit/oci/test_registry.py
   Service ports admit only Kubernetes' nodes and pods:
     tests:
       - tests/unit/bridge/test_service_clients.py
-  Mutual TLS between nodes with certificates:
+  Kairon's nodes use mutual TLS:
     tests:
       - tests/kairon/test_deaths.py::test_a_guest_is_not_sent_to_a_node_with_a_wrong_certificate
-  One that restricts egress denies the pod's outbound calls:
+  that restricts egress denies the pod's outbound calls:
     tests:
       - tests/unit/bridge/test_egress.py::test_egress_rules_close_new_and_running_pods
   The runtime's API needs a token:
@@ -130,15 +130,15 @@ Threat model:
   is filtered, does not start, or loses its network link:
     tests:
       - tests/kairon/test_machines.py::test_a_guest_opens_no_connection_while_its_link_is_down
-  No outbound connections by default; the proxy reaches listed ports only:
+  no outbound connections by default, and its proxy reaches only the listed ports:
     tests:
       - tests/kairon/test_sandboxes.py::test_outbound_connections_need_egress
       - tests/kairon/test_sandboxes.py::test_the_proxy_serves_concurrent_requests_to_listed_ports_only
-  A password, unless it is public and read-only:
+  needs a password, unless it is public and read-only:
     tests:
       - tests/unit/page/test_module.py::test_nothing_is_served_without_the_key
       - tests/unit/page/test_module.py::test_a_public_page_only_reads
-  It reaches only its project's Devices:
+  reaches only that project's Devices:
     tests:
       - tests/unit/page/test_module.py::test_commands_reach_only_the_projects_devices
   with the interpreter's bounds checks, and compares its cached file:
@@ -152,7 +152,7 @@ Threat model:
   TLS and authorization are unchanged:
     tests:
       - tests/e2e/boards/test_usb_link.py::test_a_control_plane_and_a_second_board_need_only_their_cables
-  The computer listens only on loopback, and no payload can become a console command:
+  listens only on loopback, and no payload can become a console command:
     tests:
       - tests/e2e/boards/test_usb_link.py::test_a_worker_needs_only_its_cable
       - firmware/tests/node/usb_link_test.cpp
@@ -200,7 +200,7 @@ Sockets:
       - tests/unit/api/subresources/test_socket_review.py::test_a_node_refuses_the_ports_of_kube32_at_its_other_addresses
 
 Project pages:
-  After five wrong passwords, one attempt every 30 s:
+  After five wrong passwords, the page accepts one attempt every 30 s:
     tests:
       - tests/unit/page/test_module.py::test_guesses_are_limited_without_locking_out_open_pages
   A new password revokes the key:
@@ -213,7 +213,7 @@ Project pages:
   Requests need a content type that other sites cannot send, and the page cannot be framed:
     tests:
       - tests/e2e/cli/test_page.py::test_another_site_can_neither_operate_nor_frame_the_page
-  It is inserted only as text:
+  inserts such text only as text:
     tests:
       - tests/e2e/cli/test_page.py::test_own_entities_and_text_on_the_page_and_history_in_the_web_ui
   A public page serves nothing of a hidden row, a tag or a quoted text:
@@ -241,7 +241,7 @@ Lost or compromised nodes:
       - tests/e2e/security/test_node_removal.py::test_the_tokens_of_its_pods_end_with_the_node
   the token that it joined with:
     scenarios: [access/node-revocation]
-  Its open watches end:
+  The node's open watches end:
     scenarios: [identity/open-requests]
   the revocation survives a power cut:
     scenarios: [identity/revocations-survive-a-power-cut]
@@ -264,7 +264,7 @@ Boards without PSRAM:
     scenarios: [firmware/board-without-psram]
     tests:
       - tests/e2e/security/test_cardputer_link.py::test_an_oversized_record_is_refused_from_its_header
-  its kubelet accepts three connections at once and then one every 3 s:
+  kubelet accepts three connections at once and then one every 3 s:
     scenarios: [firmware/board-without-psram]
     tests:
       - tests/e2e/security/test_cardputer_link.py::test_a_flood_of_handshakes_is_refused_while_the_pod_serves_and_migrates

@@ -8,7 +8,7 @@ import yaml
 from kube32.conformance.scenario import all_scenarios
 
 ROOT = Path(__file__).parents[3]
-NO_PROMISES = {"Reporting a vulnerability", "None against physical access"}
+NO_PROMISES = {"What an owner must do", "Reporting a vulnerability"}
 
 
 def sections(path):
@@ -17,9 +17,10 @@ def sections(path):
     return dict(part.split("\n", 1) for part in text.split("\n## ")[1:])
 
 
-def rows(section):
-    lines = [line for line in section.splitlines() if line.startswith("|")]
-    return [[cell.strip() for cell in line.split("|")[1:-1]] for line in lines[2:]]
+def protections(section):
+    """The list items that stand before the limits of each part."""
+    parts = (part.partition("\nLimits:\n")[0] for part in section.split("\n### "))
+    return [line for part in parts for line in part.splitlines() if line.startswith("- ")]
 
 
 POLICY = sections("SECURITY.md")
@@ -34,8 +35,9 @@ def test_every_quote_is_in_its_section():
 
 def test_every_protection_has_a_row():
     quotes = MAPPED["Threat model"]
-    sentences = {one for _, protection, _ in rows(POLICY["Threat model"]) for one in protection.split(". ")}
-    assert {one for one in sentences - NO_PROMISES if not any(quote in one for quote in quotes)} == set()
+    promised = protections(POLICY["Threat model"])
+    assert promised
+    assert [one for one in promised if not any(quote in one for quote in quotes)] == []
 
 
 def test_every_row_names_tests_that_exist():
