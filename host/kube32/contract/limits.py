@@ -37,15 +37,25 @@ class Constants(Mapping[str, int]):
 class Limits(Constants):
     """One profile's limits, and the constants."""
 
-    def __init__(self, profile: str, values: dict[str, int]) -> None:
+    def __init__(self, profile: str, values: dict[str, int], board: "Limits | None" = None) -> None:
         super().__init__(values)
         self.profile = profile
+        self._board = board
+
+    @property
+    def board(self) -> "Limits | None":
+        """The limits of the real board that a simulated node stands in for, or None for a computer."""
+        return self._board if self.profile == "laptop" else self
+
+    def simulating(self, board: "Limits") -> "Limits":
+        """Returns a copy with the same numbers, for a node that stands in for that board."""
+        return Limits(self.profile, self._values, board)
 
     def replace(self, **changes: int) -> "Limits":
         """Returns a copy with some numbers changed. Raises KeyError for a name that limits.yaml does not have."""
         for name in changes:
             self._values[name]
-        return Limits(self.profile, {**self._values, **changes})
+        return Limits(self.profile, {**self._values, **changes}, self._board)
 
 
 def limits_for(profile: str) -> Limits:

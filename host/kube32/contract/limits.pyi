@@ -649,6 +649,13 @@ class Limits(Constants):
     interp_mops_ms: Final[int]
     """50: how long the fixed module runs for kube32.io/interp-mops"""
 
+    @property
+    def board(self) -> Limits | None:
+        """The limits of the real board that a simulated node stands in for, or None for a computer."""
+
+    def simulating(self, board: Limits) -> Limits:
+        """Returns a copy with the same numbers, for a node that stands in for that board."""
+
     def replace(
         self,
         *,

@@ -53,7 +53,7 @@ class NoUsableRoot(ValueError):
 
 def is_board(limits: Limits) -> bool:
     """Whether a simulated node with these limits stands in for a board."""
-    return limits.profile != "laptop"
+    return limits.board is not None
 
 
 class _CheckedObject(ssl.SSLObject):

@@ -33,7 +33,7 @@ from kube32.sim.inprocess import InProcessTransport
 from kube32.sim.joining import Invitation, JoinToken
 from kube32.sim.mdns_responder import answering
 from kube32.sim.node import SimNode, all_ready, facts_of, start_all, stop_all
-from kube32.sim.offer import Offer
+from kube32.sim.offer import Offer, real_board
 from kube32.sim.options import Seat, SimOptions
 from kube32.sim.pod_port import pod_port
 from kube32.sim.process import StopSignal, write_private, write_ready_file
@@ -56,6 +56,9 @@ async def run_control_plane(options: SimOptions, offers: list[Offer]) -> None:
     found = _own_address(options.host)
     offers = settle(options, offers, found, options.host if options.host in ANYWHERE else found)
     engine = Engine(limits, cache_dir=compiled_dir(options.data_dir))
+    board = real_board(offers[0][1])
+    if board and board.is_control_plane:
+        limits = limits.simulating(board.limits)
     async with AsyncExitStack() as stack:
         # The nodes tell how fast they are: it is measured while the API server starts.
         loop = asyncio.get_running_loop()

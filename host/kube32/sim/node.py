@@ -15,6 +15,7 @@ from kube32.kubelet.node.departure import Departure
 from kube32.kubelet.node.keeper import Keeper
 from kube32.kubelet.node.status import NodeOptions
 from kube32.sim.listeners import make_listeners, start_listeners, tell_ingress
+from kube32.sim.offer import real_board
 from kube32.sim.options import Seat, SimOptions
 from kube32.wasm import Engine
 
@@ -43,6 +44,8 @@ class SimNode:
         connect: Connect,
     ) -> None:
         limits = engine.limits
+        if board := real_board(offer):
+            limits = limits.simulating(board.limits)
         self.name = seat.name
         self._seat = seat
         self._options = options

@@ -2,6 +2,7 @@
 
 import os
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from kube32.api.admission import names
 from kube32.console.errors import UserError
@@ -10,6 +11,9 @@ from kube32.hardware import history
 from kube32.kubelet.node.status import NodeOptions
 from kube32.sim.options import Seat, SimOptions, pairs, quantity
 from kube32.system import virtual_time
+
+if TYPE_CHECKING:
+    from kube32.boards.limits import BoardLimits
 
 _STORAGE_CAPABILITY = "SD"
 Offer = tuple[Seat, NodeOptions]
@@ -35,6 +39,11 @@ def offers_of(options: SimOptions) -> list[Offer]:
         if options.profile == "laptop":  # any other profile is the user's choice of limits
             use_real_limits(offers[0][1], is_worker=options.worker)
     return offers
+
+
+def real_board(offer: NodeOptions) -> "BoardLimits | None":
+    """The physical board that --hardware makes a node stand in for, unless --profile chooses its limits."""
+    return offer.hardware.real_limits if offer.hardware else None
 
 
 def _offer_of(seat: Seat, options: SimOptions, limits: Limits) -> NodeOptions:
