@@ -45,3 +45,9 @@ K32_EXPORT("k32_init") int32_t k32_init(void) {
     load();
     return is_misconfigured;
 }
+
+// Saves a state that the node's write limit has delayed.
+K32_EXPORT("k32_stop") int32_t k32_stop(void) {
+    drive();
+    return 0;
+}

@@ -107,6 +107,13 @@ static int32_t save_state(const OutputPart *part) {
     return k32_state_save(state, length);
 }
 
+// For k32_stop, whose writes may exceed the node's write limit.
+static inline void save_parts(void) {
+    for (const OutputPart *part = first_part; part; part = part->next)
+        if (part->state.is_unsaved)
+            save_state(part);
+}
+
 static uint32_t wanted_level(const OutputPart *part) {
     return !part->state.is_on ? 0 : can_dim(&part->state) ? part->state.wish.brightness : 100;
 }

@@ -91,4 +91,21 @@ K32_EXPORT("k32_tick") int32_t k32_tick(uint32_t argument) {
     return resume_at_ms ? TICK_AGAIN : next;
 }
 
+#ifdef HAS_ANY_OUTPUT
+// Saves what `restore` needs, if the node's write limit has delayed that.
+static inline void save_outputs(void) {
+    save_parts();
+    if (HAS_FEATURES && output_features.is_unsaved)
+        write_features();
+}
+
+// A driver that exports k32_stop itself defines HAS_OWN_STOP, and calls save_outputs there.
+#ifndef HAS_OWN_STOP
+K32_EXPORT("k32_stop") int32_t k32_stop(void) {
+    save_outputs();
+    return 0;
+}
+#endif
+#endif
+
 #endif

@@ -36,6 +36,13 @@ static uint32_t color_of(Text text) {
     return value;
 }
 
+// The number that is saved with the pin has no space for the color. A later update repeats a refused write.
+NOINLINE static void save_color(void) {
+    if (main_output.restores && color != saved_color &&
+        k32_state_save((const uint8_t *)&color, COLOR_BYTES) >= 0)
+        saved_color = color;
+}
+
 NOINLINE static uint32_t shown_color(void) {
     uint32_t shown = 0;
     for (uint32_t shift = 0; shift < 8 * COLOR_BYTES; shift += 8)
@@ -70,11 +77,7 @@ static void drive(void) {
     failure = result == K32_ERR_NOMEM ? "the node is out of memory"
               : result < 0            ? "the pin cannot be written"
                                       : 0;
-    // The number that is saved with the pin has no space for the color. A later update repeats a refused
-    // write.
-    if (main_output.restores && color != saved_color &&
-        k32_state_save((const uint8_t *)&color, COLOR_BYTES) >= 0)
-        saved_color = color;
+    save_color();
 }
 
 static int read_color(Text member) {
@@ -130,4 +133,9 @@ K32_EXPORT("k32_init") int32_t k32_init(void) {
         color = saved_color;
     saved_color = color;
     return is_misconfigured;
+}
+
+K32_EXPORT("k32_stop") int32_t k32_stop(void) {
+    save_color();
+    return 0;
 }

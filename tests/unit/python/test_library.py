@@ -6,7 +6,7 @@ import time
 
 import pytest
 from tests.conftest import ROOT
-from tests.unit.python.rig import AGAIN, Pod, http_server
+from tests.unit.python.rig import AGAIN, Pod, http_server, packed
 
 SERVER = """
     from kube32 import Response, escape, route
@@ -117,6 +117,21 @@ def test_state_is_saved_later_at_the_write_limit():
     )
     assert (pod.log, pod.state) == (["7 False False [2]"], None)
     assert pod.run(5000).state == b"[2]"
+
+
+@pytest.mark.parametrize("end", ["stop", "reload", "sys.exit()", "machine.reset()", "1 / 0"])
+def test_a_refused_state_is_written_before_the_program_ends(end):
+    def save(pod, data, length):
+        return AGAIN if pod.now_ms < 1500 else Pod.k32_state_save(pod, data, length)
+
+    source = "import machine, sys\nfrom kube32 import state\nstate.save(1)\nstate.save(2)\n"
+    pod = Pod(source + ("" if end.isalpha() else end), k32_state_save=save)
+    if end == "stop":
+        pod.call("k32_stop")
+    elif end == "reload":
+        pod.files["/python/code"] = packed("from kube32 import state\nprint(state.load())")
+        assert pod.run(200).log[-1] == "2"
+    assert pod.state == b"2"
 
 
 def test_max_bytes_takes_no_memory_for_a_short_response():

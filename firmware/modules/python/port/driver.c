@@ -155,6 +155,13 @@ void tick_driver(const void *unused) {
     }
 }
 
+void save_driver_levels(const void *unused) {
+    (void)unused;
+    if (CALLS[CALL_WRITE]) {
+        save_parts();
+    }
+}
+
 static Text text_of(mp_obj_t text) {
     size_t length = 0;
     const char *at = text == mp_const_none ? NULL : mp_obj_str_get_data(text, &length);

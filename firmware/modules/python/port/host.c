@@ -8,8 +8,8 @@
 #include "drivers/pin_levels.h"
 #include "port.h"
 
-MP_REGISTER_ROOT_POINTER(mp_obj_t hooks[8]);
-_Static_assert(HOOK_COUNT == 8, "the root pointer's size is a literal");
+MP_REGISTER_ROOT_POINTER(mp_obj_t hooks[9]);
+_Static_assert(HOOK_COUNT == 9, "the root pointer's size is a literal");
 
 // Generated from the contract: HOST_FUNCTIONS(X) has X(name, signature, grant, call) for each function. In a
 // signature, i is an integer, r and w are a readable or writable buffer with its length, and R and W without.

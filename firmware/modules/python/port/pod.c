@@ -26,6 +26,9 @@ enum {
     REPL_ID_CHARS = 8,
     // Between two looks at whether failures must be reported.
     SUMMARY_MS = 1000,
+    // The node's write limit allows the largest saved state within 30 s.
+    SAVE_RETRY_MS = 500,
+    SAVE_ATTEMPTS = 70,
 };
 
 // A program's files run in this order, with the same variables. Only the last one must exist.
@@ -98,7 +101,28 @@ void log_text(mp_rom_error_text_t format, uintptr_t value) {
     mp_printf(&mp_plat_print, text, value);
 }
 
+static bool guarded(void (*work)(const void *), const void *argument, Severity severity);
+
+static void repeat_saves(const void *hook) {
+    for (int attempt = 0; attempt < SAVE_ATTEMPTS; attempt++) {
+        begin_call(SLICE_MS);
+        if (!mp_obj_is_true(mp_call_function_0((mp_obj_t)hook))) {
+            return;
+        }
+        esp32_delay_ms(SAVE_RETRY_MS);
+    }
+}
+
+// Call it before the program's heap is discarded.
+static void finish_saves(void) {
+    const mp_obj_t hook = MP_STATE_VM(hooks)[HOOK_UNSAVED];
+    if (hook) {
+        guarded(repeat_saves, hook, IS_LOGGED);
+    }
+}
+
 static void exit_pod(int32_t code) {
+    finish_saves();
     flush_log();
     if (running_flags & PROGRAM_SURVIVES_ERRORS) {
         log_text(MP_ERROR_TEXT("[python] the program has exited with code %d\n"), code);
@@ -403,6 +427,13 @@ K32_EXPORT("k32_restored") int32_t k32_restored(void) {
     return 0;
 }
 
+K32_EXPORT("k32_stop") int32_t k32_stop(void) {
+    finish_saves();
+    guarded(save_driver_levels, NULL, IS_LOGGED);
+    flush_log();
+    return 0;
+}
+
 static void evaluate_input(const void *unused) {
     (void)unused;
     const mp_obj_t repl = mp_import_name(MP_QSTR__repl, mp_const_none, MP_OBJ_NEW_SMALL_INT(0));
@@ -422,6 +453,7 @@ static bool has_changed(const char *path, char *known, size_t size) {
 // Code arrives only in these two files, which are annotations of the pod.
 static void check_files(void) {
     if (has_changed(PROGRAM_FILE, program_id, sizeof program_id)) {
+        finish_saves();
         flush_log();
         log_text(MP_ERROR_TEXT("[python] starting program %.8s\n"), (uintptr_t)program_id);
         start_program();

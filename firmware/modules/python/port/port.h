@@ -16,6 +16,8 @@ enum {
     HOOK_PIN_RESULT,   // gets a coroutine that a pin's handler has returned
     HOOK_EDGE_SOURCE,  // replaces k32_edges_read while the library also needs the edges
     HOOK_MACHINE_TIMER,
+    HOOK_UNSAVED, // repeats the saves that the node's write limit has refused, and returns whether any is
+                  // left
     HOOK_COUNT,
 };
 
@@ -116,6 +118,8 @@ int64_t driver_due_ms(void);
 extern int32_t guards_left_ms;
 enum { LONGEST_REST_MS = 3600000 };
 void tick_driver(const void *unused);
+// Saves the levels of outputs that have met the node's write limit.
+void save_driver_levels(const void *unused);
 // Calls `replace`, and copies the main output to the new heap, so that its block outlasts a reload.
 void replace_heap_keeping_output(void (*replace)(void));
 

@@ -103,9 +103,16 @@ class Features:
 
     def save(self) -> None:
         """At the flash's write limit, it brings the next reading forward, whose tick calls it again."""
-        driver = self.driver
+        if not self._write():
+            from kube32.state import _retry_at_exit
+
+            _retry_at_exit(self._write)
+            self.driver.due_ms = min(self.driver.due_ms, _k32.uptime_ms() + _RETRY_MS)
+
+    def _write(self) -> bool:
+        """Returns False if the flash's write limit has refused the members."""
         if self._is_unsaved:
-            text = driver.to_json(
+            text = self.driver.to_json(
                 {key: value for key, value in self._chosen.items() if key in self._saved_keys}
             )
             try:
@@ -114,8 +121,7 @@ class Features:
             except OSError as error:
                 self._is_unsaved = False
                 print("cannot save", text, error)
-        if self._is_unsaved:
-            driver.due_ms = min(driver.due_ms, _k32.uptime_ms() + _RETRY_MS)
+        return not self._is_unsaved
 
 
 def _stored() -> tuple[bytes, bytes, bytes]:

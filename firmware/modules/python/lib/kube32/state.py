@@ -5,6 +5,8 @@ import json
 import _k32
 
 _unsaved = None
+# The functions that repeat a refused save. Each returns whether its value is durable.
+_retries = []
 
 
 def load(default: object = None) -> object:
@@ -34,16 +36,31 @@ def save(value: object) -> bool:
     if len(data) > 1024:
         raise ValueError(f"the state has {len(data)} bytes, and the limit is 1024")
     is_waiting, _unsaved = _unsaved, data
-    return False if is_waiting else _write()
+    return False if is_waiting else _write_or_retry()
+
+
+def _write_or_retry() -> bool:
+    if _write():
+        return True
+    from kube32 import after
+
+    after(2, _write_or_retry)
+    _retry_at_exit(_write)
+    return False
 
 
 def _write() -> bool:
     global _unsaved
     data, _unsaved = _unsaved, None
-    trailer = b"".join(_stored()[1:]) if _k32.getenv("DEVICE_NAME") else b""
-    if _k32.state_save(data + trailer if trailer else data) is None:
-        from kube32 import after
-
-        _unsaved = data
-        after(2, _write)
+    if data:
+        trailer = b"".join(_stored()[1:]) if _k32.getenv("DEVICE_NAME") else b""
+        if _k32.state_save(data + trailer if trailer else data) is None:
+            _unsaved = data
     return not _unsaved
+
+
+def _retry_at_exit(write: object) -> None:
+    """The runtime repeats `write` when the pod stops, and when the program exits or is reloaded."""
+    if write not in _retries:
+        _retries.append(write)
+        _k32.hook(8, lambda: False in [each() for each in _retries])
