@@ -103,6 +103,8 @@ def _start_worker(cluster: ClusterFolder, record: Record) -> None:
             )
         record.join = owner.server
     start_node(cluster, record)
+    if record.cluster:
+        plug_projects(cluster)
     names = ", ".join(cluster.facts().get("nodes", [cluster.name]))
     print(f"{names} joined the cluster at {record.join}.")
     print(f"To stop the worker: kube32-sim stop {cluster.name}")

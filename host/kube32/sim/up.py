@@ -250,6 +250,7 @@ def up(
             connect(cluster, before, target, board, workers)
             start_boards(cluster, board, images)
             add_simulated_boards(cluster, workers)
+            plug_projects(cluster)
             return
         check_change(target)
         record = before or Record(1, _API, ingress=_INGRESS)

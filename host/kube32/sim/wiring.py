@@ -1,4 +1,4 @@
-"""Gives the simulated boards of a restarted cluster the parts of their projects' Devices again."""
+"""Gives the simulated boards of a restarted cluster or worker the parts of their projects' Devices again."""
 
 import asyncio
 from contextlib import suppress
@@ -12,18 +12,19 @@ from kube32.sim.clusters import ClusterFolder
 _WAIT_S, _RETRY_S = 5.0, 0.2
 
 
-def plug_projects(cluster: ClusterFolder) -> None:
-    """Gives up quietly, because a Device without its part says so itself."""
+def plug_projects(started: ClusterFolder) -> None:
+    """`started` is a cluster or one of its workers. It gives up quietly, because a Device reports a missing part."""
+    cluster = ClusterFolder(started.owner) if started.owner else started
+    own = {started.name, *(board.name for board in started.boards())}
     with suppress(ApiError, OSError, KubeconfigError):
-        asyncio.run(_plug(cluster))
+        asyncio.run(_plug(cluster, own))
 
 
-async def _plug(cluster: ClusterFolder) -> None:
+async def _plug(cluster: ClusterFolder, own: set[str]) -> None:
     from kube32.client import simulated_parts
     from kube32.client.connect import connect
 
     client, _ = connect(cluster.path / "kubeconfig")
-    own = {cluster.name, *(board.name for board in cluster.boards())}
     try:
         async with asyncio.timeout(_WAIT_S):
             listed = await client.list("Device", label_selector=NAMES.label_project)
