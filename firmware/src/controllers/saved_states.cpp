@@ -82,17 +82,15 @@ async::Task<bool> transfer(Cluster &cluster, std::string_view node, std::string_
 std::string workload_of(const Value &pod) {
     const Value &owner = controller_of(pod);
     if (!WordList("Deployment DaemonSet Job Device").has(owner.str("kind"))) {
-        return cat(namespace_of(pod), "/pods/", name_of(pod), " -");
+        return cat(namespace_of(pod), "/pods/", name_of(pod));
     }
-    return cat(namespace_of(pod), "/", ascii_lower(owner.str("kind")), "s/", owner["name"], " ",
-               owner["uid"]);
+    return cat(namespace_of(pod), "/", ascii_lower(owner.str("kind")), "s/", owner["name"]);
 }
 
 int64_t generation(const Value &node, std::string_view workload) {
     for (const Value &entry : node.at("status.volumesInUse")) {
         std::string_view rest = entry.str();
-        if (consume(rest, cat(names::saved_state_prefix, before_first(workload, ' '), "/")) &&
-            is_digits(rest)) {
+        if (consume(rest, cat(names::saved_state_prefix, workload, "/")) && is_digits(rest)) {
             return parse_integer(rest).value_or(-1);
         }
     }

@@ -85,12 +85,14 @@ class Scheduler final : public PlacementController {
                     return poll(key, vacancy_poll_ms);
                 }
             }
-            Failure failure = bind(pod, node);
-            if (failure.code() != 403) { // which means that the node cannot enforce a NetworkPolicy
+            reason.clear();
+            Failure failure = bind(pod, node, reason);
+            if (failure.code() == 403) { // which means that the node cannot enforce a NetworkPolicy
+                reason = failure.message();
+                add_after(key, refused_retry_ms);
+            } else if (reason.empty()) {
                 return failure;
             }
-            reason = failure.message();
-            add_after(key, refused_retry_ms);
         }
         // Missing claims are about to be created, so the pod waits for them without an event.
         if (condition(pod, "PodScheduled").is("message", reason) ||
@@ -127,9 +129,10 @@ class Scheduler final : public PlacementController {
         return node.empty() && choice.unfit ? poll(key_of(pod), capacity_poll_ms) : Failure();
     }
 
-    Failure bind(const Value &pod, std::string_view node) {
+    // Sets `reason` if the pod must wait for saved state that is out of reach.
+    Failure bind(const Value &pod, std::string_view node, std::string &reason) {
         Value annotations;
-        if (const uint32_t wait_ms = cluster.handover->prepare(pod, node, annotations)) {
+        if (const uint32_t wait_ms = cluster.handover->prepare(pod, node, annotations, &reason)) {
             return poll(key_of(pod), wait_ms);
         }
         K32_TRY(claims::bind(cluster, pod, node));

@@ -8,6 +8,7 @@
 #include "kube32/formats/crc32.hpp"
 #include "kube32/generated/events.hpp"
 #include "kube32/generated/limits.hpp"
+#include "kube32/generated/messages.hpp"
 #include "kube32/generated/names.hpp"
 
 #include <algorithm>
@@ -57,7 +58,13 @@ void StateHandover::changed(Kind kind, const Value &old, const Value &now) {
         return;
     }
     if (is_live_pod(old) && !is_live_pod(now) && generations(workload_of(old))) {
-        history_of(old).set("last", node_of(old));
+        Value &history = history_of(old);
+        history.set("last", node_of(old));
+        if (is_away(old)) {
+            history.set("waived", node_of(old));
+        } else if (history["waived"] == node_of(old)) {
+            history.erase("waived");
+        }
         // A failover restores the checkpoint's value, without the saves that followed it.
         if (now && uid_of(now) != uid_of(old) && is_lost(cluster.get(Kind::Node, node_of(old)))) {
             warnings_.set(key_of(now), node_of(old));
@@ -95,7 +102,7 @@ bool StateHandover::must_stop_first(const Value &deployment, const Value &old_po
     const std::string workload = workload_of(old_pod);
     std::string_view target = deployment.str("spec.template.spec.nodeName");
     if (target.empty()) {
-        target = histories_[before_first(workload, ' ')].str("next");
+        target = histories_[workload].str("next");
     }
     if (deployment.at("spec.replicas").integer(1) != 1 || !is_reachable(cluster, target)) {
         return false;
@@ -103,37 +110,51 @@ bool StateHandover::must_stop_first(const Value &deployment, const Value &old_po
     return node_of(old_pod) != target && is_reachable(cluster, node_of(old_pod)) && generations(workload);
 }
 
-uint32_t StateHandover::prepare(const Value &pod, std::string_view target, Value &annotations) {
+uint32_t StateHandover::prepare(const Value &pod, std::string_view target, Value &annotations,
+                                std::string *cause) {
     if (!restore_from(pod).is_null() || !generations(workload_of(pod)) || !is_single(pod)) {
         return 0;
     }
     Value &history = history_of(pod);
-    if (history["copying"]) {
+    if (history["copying"] || has_predecessor(pod)) {
         return handover_poll_ms;
     }
     history.erase("next");
     const std::string live = live_node(pod);
-    if (const Value deployment = deployment_of(cluster, pod);
-        deployment && live != target && is_reachable(cluster, live) && is_reachable(cluster, target)) {
+    const Value deployment = deployment_of(cluster, pod);
+    if (deployment && live != target && is_reachable(cluster, live) && is_reachable(cluster, target)) {
         history.set("next", target);
         rollouts->add_after(key_of(deployment), handover_poll_ms);
         return handover_poll_ms;
     }
     const Value prepared = history.take("prepared");
+    const Value missed = history["missed"];
+    if (must_wait_for(missed.str(), pod, target) &&
+        (prepared == target || !is_reachable(cluster, missed.str()))) {
+        const std::string why = say(text::scheduling::state_elsewhere, missed);
+        if (cause != nullptr) {
+            *cause = why;
+        } else if (!history["reported"]) {
+            history.set("reported", true);
+            cluster.event(deployment, names::event_component_controller, events::FailedScheduling, why);
+        }
+        return handover_node_poll_ms;
+    }
     if (prepared == target && int64_t(cluster.loop.now_ms()) < history["until"].integer()) {
-        annotations.set_or_erase(names::ann_newer_state_on, history["missed"]);
+        history.set("waived", missed);
+        history.erase("reported");
+        annotations.set_or_erase(names::ann_newer_state_on, missed);
         return 0;
     }
     const Value nodes = sources(pod, target);
-    const bool is_in_place = (!nodes || nodes.item(0) == target) && !history["missed"];
+    const bool is_in_place = (!nodes || nodes.item(0) == target) && !missed;
     if (is_in_place && !needs_promotion(pod, target)) {
         return 0;
     }
     if (!is_ready(cluster, target)) {
         if (!history["reported"]) {
             history.set("reported", true);
-            cluster.event(deployment_of(cluster, pod), names::event_component_controller,
-                          events::WaitsForState, target);
+            cluster.event(deployment, names::event_component_controller, events::WaitsForState, target);
         }
         return handover_node_poll_ms;
     }
@@ -145,12 +166,7 @@ uint32_t StateHandover::prepare(const Value &pod, std::string_view target, Value
 // --- what the objects tell ---
 
 Value &StateHandover::history_of(const Value &pod) {
-    const std::string workload = workload_of(pod);
-    Value &history = histories_.edit(before_first(workload, ' '));
-    if (!history.is("workload", workload)) {
-        history = make_json("{workload:$}", workload);
-    }
-    return history;
+    return histories_.edit(workload_of(pod));
 }
 
 // An array of the workload's other pods that have not finished.
@@ -162,6 +178,35 @@ Value StateHandover::siblings(const Value &pod) const {
         }
     }
     return found;
+}
+
+// Whether the pod of a deleted workload of the same name may still save a value as it stops.
+bool StateHandover::has_predecessor(const Value &pod) const {
+    bool may_write = false;
+    for (const Value &other : siblings(pod)) {
+        may_write |=
+            controller_of(other)["uid"] != controller_of(pod)["uid"] && is_reachable(cluster, node_of(other));
+    }
+    return may_write;
+}
+
+// Whether a user has moved the pod's workload away from `source`, and has not given up the state there. Any
+// other pod is failing over, and starts with the newest copy within reach.
+bool StateHandover::must_wait_for(std::string_view source, const Value &pod, std::string_view target) {
+    bool is_waived = source == target || history_of(pod)["waived"] == source;
+    for (const Value &other : siblings(pod)) {
+        is_waived |= is_away(other);
+    }
+    const Value &reference = controller_of(pod);
+    const bool is_driver = reference.is("kind", "Device");
+    const Value owner = is_driver ? cluster.get(Kind::Device, namespace_of(pod), reference.str("name"))
+                                  : deployment_of(cluster, pod);
+    if (is_waived || !owner || (!is_driver && node_of(pod).empty()) ||
+        !generations(workload_of(pod)).has(source)) {
+        return false;
+    }
+    return !contains(cat(",", annotation(owner, names::ann_newer_state_on).str(), "="),
+                     cat(",", source, "="));
 }
 
 // Replicas on several nodes have a value on each, and none of those replaces another.
@@ -213,16 +258,12 @@ Value StateHandover::generations(std::string_view workload) const {
 Value StateHandover::sources(const Value &pod, std::string_view target) {
     const std::string live = live_node(pod);
     const Value last = live.empty() ? history_of(pod)["last"] : Value(live);
-    // A node that is down still lists the state of a deleted Deployment of the same name.
-    const bool is_new = !last && deployment_of(cluster, pod).is("metadata.generation", 1);
     const Value listed = generations(workload_of(pod));
     Value nodes = Value::array();
     size_t newer_than_target = 0;
     for (const Member &holder : listed) {
-        if (!is_new || is_reachable(cluster, holder.key())) {
-            nodes.insert(holder.key() == target ? newer_than_target : nodes.size(), holder.key());
-            newer_than_target += holder.integer() > listed[target].integer() ? 1U : 0U;
-        }
+        nodes.insert(holder.key() == target ? newer_than_target : nodes.size(), holder.key());
+        newer_than_target += holder.integer() > listed[target].integer() ? 1U : 0U;
     }
     if (last) {
         move_to_front(nodes, last);
@@ -240,14 +281,17 @@ bool StateHandover::needs_promotion(const Value &pod, std::string_view target) c
 
 // --- copying ---
 
-// Gives the record a higher generation than any other copy has.
+// Gives the record a higher generation than any other copy has. It keeps the uid of the object that saved it.
 void StateHandover::promote(std::string_view workload, std::string &record) const {
     std::string_view value = record;
-    int64_t highest = parse_integer(after_last(consume_until(value, '\n'), ' ')).value_or(0);
+    std::string_view header = consume_until(value, '\n');
+    const std::string_view number = after_last(header, ' ');
+    header.remove_suffix(number.size());
+    int64_t highest = parse_integer(number).value_or(0);
     for (const Value &generation : generations(workload)) {
         highest = std::max(highest, generation.integer());
     }
-    record = cat(workload, " ", std::min<int64_t>(highest, UINT32_MAX - 1) + 1, "\n", value);
+    record = cat(header, std::min<int64_t>(highest, UINT32_MAX - 1) + 1, "\n", value);
 }
 
 async::Task<void> StateHandover::hand_over(Value pod, std::string target) {
@@ -268,8 +312,12 @@ async::Task<void> StateHandover::hand_over(Value pod, std::string target) {
         }
     }
     Value history = co_await copy_newest(pod, target, nodes);
-    history.update(make_json("{workload:$,last:$,prepared:$,until:$}", workload, target, target,
+    history.update(make_json("{last:$,waived:$,reported:$,prepared:$,until:$}", before["last"],
+                             before["waived"], before["reported"], target,
                              cluster.loop.now_ms() + handover_valid_ms));
+    if (!must_wait_for(history.str("missed"), pod, target)) {
+        history.set("last", target);
+    }
     history_of(pod) = std::move(history);
 }
 

@@ -4,6 +4,7 @@
 // node, since nobody would start it again, unless it has its own tolerationSeconds. So does a pod that
 // is pinned, or holds hardware and can run nowhere else, because replacing it would only reset it.
 #include "kube32/api/formats/checkpoints.hpp"
+#include "kube32/api/formats/homes.hpp"
 #include "kube32/api/formats/needs.hpp"
 #include "kube32/controllers/checkpoint/whereabouts.hpp"
 #include "kube32/controllers/hardware_match.hpp"
@@ -45,10 +46,11 @@ bool has_outage_taint(const Value &node) {
     return taints.find("key", names::taint_unreachable) || taints.find("key", names::taint_not_ready);
 }
 
-// Whether the pod is pinned or holds hardware, and no replacement would run on another node.
-bool can_run_nowhere_else(const Cluster &cluster, const Value &pod) {
+// Whether the pod is pinned, holds hardware or was saved by its node, and no other node would replace it.
+bool can_run_nowhere_else(const Cluster &cluster, const Value &pod, const Value &node) {
     const Value &owner = controller_of(pod);
     return owner.is("kind", "Device") || annotation(pod, names::ann_pinned_to) == node_of(pod) ||
+           (is_marked(node, names::ann_left) && can_only_return(cluster, pod)) ||
            (requests_hardware(pod) && (!owner || volume_claims(pod) || is_pinned_by_template(cluster, pod) ||
                                        !Choice(cluster, pod).choose()));
 }
@@ -94,7 +96,7 @@ class TaintEviction final : public PlacementController {
         }
         const bool is_default = seconds == int64_t(limits::pod_not_ready_toleration_s);
         if (is_in_transit(cluster, pod) ||
-            (is_default && has_outage_taint(node) && can_run_nowhere_else(cluster, pod))) {
+            (is_default && has_outage_taint(node) && can_run_nowhere_else(cluster, pod, node))) {
             return poll(key, recheck_ms);
         }
         if (is_lost(node) && can_rescue(cluster, pod)) {

@@ -132,6 +132,11 @@ async::Task<ModulePtr> Container::load_module() {
     if (is_kept_ && pod_.hold) { // its saved state is being handed over
         co_return nullptr;
     }
+    if (const SavedStates *states = node_.surroundings.saved_states()) {
+        if (const uint32_t wait_ms = states->retry_wait_ms(*pod_.pod())) {
+            co_await node_.loop.sleep(wait_ms);
+        }
+    }
     const JsonView own = spec(); // valid until the first wait
     record_.image = own["image"].text();
     started_with_ = module_source();

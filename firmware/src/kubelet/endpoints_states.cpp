@@ -1,4 +1,4 @@
-// GET and PUT /savedStates, with which backups and kube32-cli deploy copy the saved state of workloads.
+// The endpoint /savedStates, through which the saved state of workloads is copied and deleted.
 #include "endpoints.hpp"
 
 #include "saved_states.hpp"
@@ -34,18 +34,23 @@ async::Task<void> Endpoints::saved_states(Request request) {
     if (got == net::Exchange::Got::broken) {
         co_return;
     }
-    const int32_t error = !is_put || got == net::Exchange::Got::too_large ? abi::K32_ERR_INVAL
-                          : got == net::Exchange::Got::no_room            ? abi::K32_ERR_NOSPC
-                                                                          : states.put(record);
+    const bool is_delete = exchange.request.method == "DELETE";
+    int32_t error = abi::K32_ERR_INVAL;
+    if (is_delete) {
+        const std::string path = net::parameter(request.query, "workload").value_or("");
+        error = path.empty() ? error : states.remove(path);
+    } else if (is_put && got != net::Exchange::Got::too_large) {
+        error = got == net::Exchange::Got::no_room ? int32_t(abi::K32_ERR_NOSPC) : states.put(record);
+    }
     if (error == 0) {
         co_await exchange.answer(200, client::json_type, "{}");
         co_return;
     }
     const char *reason = "InsufficientStorage";
     std::string message = words(text::statuses::state_unstored, unsigned(limits::node_saved_states));
-    if (!is_put) {
+    if (!is_put && !is_delete) {
         reason = "MethodNotAllowed";
-        message = words(text::answers::method_unknown, "/savedStates", "GET, PUT");
+        message = words(text::answers::method_unknown, "/savedStates", "GET, PUT, DELETE");
     } else if (error == abi::K32_ERR_INVAL) {
         reason = "BadRequest";
         message = text::devices::state_invalid.text;

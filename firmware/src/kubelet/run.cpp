@@ -152,8 +152,9 @@ int32_t Run::save_state(Bytes value) {
     if (states == nullptr) {
         return abi::K32_ERR_NODEV;
     }
-    return memory::has_room(memory::Work::keeps, 2 * value.size()) ? states->save(**settings_.object, value)
-                                                                   : int32_t(abi::K32_ERR_AGAIN);
+    return memory::has_room(memory::Work::keeps, 2 * value.size())
+               ? states->save(**settings_.object, value, stop_call_ == StopCall::made)
+               : int32_t(abi::K32_ERR_AGAIN);
 }
 
 int32_t Run::load_state(std::string &value) {

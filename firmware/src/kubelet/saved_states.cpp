@@ -13,6 +13,7 @@
 #include "kube32/platform/system.hpp"
 
 #include <algorithm>
+#include <cstring>
 
 namespace kube32::kubelet {
 
@@ -64,9 +65,27 @@ std::string read_state(const platform::KeptFile &kept, CarriedState &into) {
     return parse_state(as_text(kept.content()), into);
 }
 
-std::string workload_in(const std::string &file) {
+std::string path_in(const std::string &file) {
     CarriedState ignored;
-    return read_state(platform::KeptFile(file), ignored);
+    return std::string(before_first(read_state(platform::KeptFile(file), ignored), ' '));
+}
+
+std::string path_of(const client::Object &pod) {
+    return std::string(before_first(workload_of(pod), ' '));
+}
+
+// Removes the records of restored outputs from the end of a driver's state (modules/drivers/output_part.h).
+void remove_levels(std::string &value) {
+    const auto remove_record = [&value](size_t bytes) {
+        const bool is_there =
+            value.size() >= bytes && std::memcmp(&value[value.size() - bytes], "\0out", 4) == 0;
+        value.resize(value.size() - (is_there ? bytes : 0));
+        return is_there;
+    };
+    constexpr size_t main_record_bytes = 5, keyed_record_bytes = 9;
+    remove_record(main_record_bytes);
+    while (remove_record(keyed_record_bytes)) {
+    }
 }
 
 // The generation that the Node reports for a workload's path, or 0.
@@ -79,11 +98,9 @@ uint32_t listed_generation(std::string_view listing, std::string_view path) {
     return uint32_t(parse_integer(before_first(listing.substr(at + start.size()), '"')).value_or(0));
 }
 
-// Whether a pod of this node belongs to a workload that starts with this text.
-bool has_pod_of(const Registry &pods, std::string_view workload) {
-    return std::ranges::any_of(pods.all(), [workload](const PodPtr &pod) {
-        return workload_of(*pod->pod()).append(" ").starts_with(std::string(workload) + " ");
-    });
+bool has_pod_of(const Registry &pods, std::string_view path) {
+    return std::ranges::any_of(pods.all(),
+                               [path](const PodPtr &pod) { return path_of(*pod->pod()) == path; });
 }
 
 std::string api_path_of(std::string_view path) {
@@ -116,19 +133,25 @@ SavedStates::Timers &SavedStates::timers_of(std::string_view path) {
     return found != timers_.end() ? *found : timers_.emplace_back(Timers{hash});
 }
 
-bool SavedStates::is_orphan(std::string_view workload) const {
-    const size_t hash = std::hash<std::string_view>()(before_first(workload, ' '));
+uint32_t SavedStates::retry_wait_ms(const client::Object &pod) const {
+    const size_t hash = std::hash<std::string_view>()(path_of(pod));
     const auto found = std::ranges::find(timers_, hash, &Timers::path_hash);
-    return found != timers_.end() && found->missing_until_ms != 0 && !workload.ends_with(" -");
+    const uint64_t now_ms = loop_.now_ms();
+    return found == timers_.end() ? 0 : uint32_t(std::max(found->retried_by_ms, now_ms) - now_ms);
+}
+
+int32_t SavedStates::remove(std::string_view path) {
+    const std::string file = file_of(path);
+    timers_of(path).missing_until_ms = 0;
+    platform::remove_file(file);
+    list();
+    return file.empty() || platform::exists(file) ? int32_t(abi::K32_ERR_IO) : 0;
 }
 
 bool SavedStates::remove_orphan() {
-    for (const platform::FolderEntry &entry : platform::folder_entries(folder_)) {
-        const std::string file = folder_ + "/" + entry.name;
-        if (const std::string workload = workload_in(file); is_orphan(workload)) {
-            timers_of(before_first(workload, ' ')).missing_until_ms = 0;
-            platform::remove_file(file);
-            list();
+    for (const std::string &file : files()) {
+        if (const std::string path = path_in(file); timers_of(path).missing_until_ms != 0) {
+            remove(path);
             return true;
         }
     }
@@ -140,31 +163,39 @@ int32_t SavedStates::load(const client::Object &pod, CarriedState &into) const {
         return abi::K32_ERR_NOENT;
     }
     const std::string workload = workload_of(pod);
-    const std::string file = file_of(before_first(workload, ' '));
+    const std::string_view path = before_first(workload, ' ');
+    const std::string file = file_of(path);
     const platform::KeptFile kept(file);
-    if (read_state(kept, into) == workload) {
+    if (const std::string stored = read_state(kept, into); before_first(stored, ' ') == path) {
+        // A recreated Device gets the value of the deleted one, but its outputs start as in any new Device.
+        if (stored != workload && contains(path, "/devices/")) {
+            remove_levels(into.value);
+        }
         return 0;
     }
     into = {};
     // A file that reads as empty lacked memory. "Not found" would make the pod overwrite it.
     const bool has_failed = file.empty() || (kept.content().empty() && platform::exists(file));
-    into.generation = has_failed ? listed_generation(listing_, before_first(workload, ' ')) : 0;
+    into.generation = has_failed ? listed_generation(listing_, path) : 0;
     return has_failed ? abi::K32_ERR_IO : abi::K32_ERR_NOENT;
 }
 
-int32_t SavedStates::save(const client::Object &pod, Bytes value) {
+int32_t SavedStates::save(const client::Object &pod, Bytes value, bool is_stopping) {
     CarriedState before;
     const int32_t found = load(pod, before);
+    Timers &timers = timers_of(path_of(pod));
+    timers.retried_by_ms = 0;
     if (found == 0 && before.value == as_text(value)) {
         return 0;
     }
     std::string().swap(before.value);
-    const auto ms_for = [](uint64_t bytes) { return bytes * 1000 / limits::state_bytes_per_s; };
-    Timers &timers = timers_of(before_first(workload_of(pod), ' '));
+    constexpr auto ms_for = [](uint64_t bytes) { return bytes * 1000 / limits::state_bytes_per_s; };
     const uint64_t now_ms = loop_.now_ms();
     const uint64_t full_ms =
         std::max(timers.budget_full_ms, now_ms) + ms_for(value.size() + limits::state_overhead_bytes);
-    if (full_ms - now_ms > ms_for(limits::state_burst_bytes)) {
+    constexpr uint64_t burst_ms = ms_for(limits::state_burst_bytes);
+    if (full_ms - now_ms > burst_ms + (is_stopping ? ms_for(limits::state_stop_bytes) : 0)) {
+        timers.retried_by_ms = full_ms - burst_ms + limits::state_retry_ms;
         return abi::K32_ERR_AGAIN;
     }
     timers.budget_full_ms = full_ms;
@@ -191,9 +222,8 @@ int32_t SavedStates::restore(const client::Object &pod, const CarriedState &stat
 std::vector<std::string> SavedStates::files() const {
     std::vector<std::string> found;
     for (const platform::FolderEntry &entry : platform::folder_entries(folder_)) {
-        std::string file = folder_ + "/" + entry.name;
-        if (entry.name.size() == state_name_chars && !is_orphan(workload_in(file))) {
-            found.push_back(std::move(file));
+        if (entry.name.size() == state_name_chars) { // any other is a write that a power cut interrupted
+            found.push_back(folder_ + "/" + entry.name);
         }
     }
     return found;
@@ -240,17 +270,14 @@ int32_t SavedStates::write(std::string content, uint32_t generation, Bytes value
 void SavedStates::list() {
     std::string text;
     count_ = 0;
-    for (const platform::FolderEntry &entry : platform::folder_entries(folder_)) {
-        if (entry.name.size() != state_name_chars) { // a write that a power cut interrupted
-            continue;
-        }
+    for (const std::string &file : files()) {
         count_++;
         CarriedState state;
-        const std::string workload = read_state(platform::KeptFile(folder_ + "/" + entry.name), state);
+        const std::string workload = read_state(platform::KeptFile(file), state);
         std::string_view rest = workload;
         consume_until(rest, '/');
-        // The scheduler does not place the pods of Devices and DaemonSets freely.
-        if (WordList("pods deployments jobs").has(before_first(rest, '/')) && !is_orphan(workload)) {
+        // The state of a DaemonSet never leaves its node.
+        if (!rest.empty() && !rest.starts_with("daemonsets/")) {
             text.append(text.empty() ? "[\"" : ",\"").append(names::saved_state_prefix);
             text.append(before_first(workload, ' '))
                 .append("/")
@@ -276,31 +303,25 @@ async::Task<void> SavedStates::collect(client::Api &api, const Registry &pods) {
     const std::vector<platform::FolderEntry> entries = platform::folder_entries(folder_);
     for (const platform::FolderEntry &entry : entries) {
         const std::string file = folder_ + "/" + entry.name;
-        const std::string workload = workload_in(file);
-        const std::string_view path = before_first(workload, ' ');
-        bool is_gone = !workload.empty() && !has_pod_of(pods, workload);
-        if (is_gone && is_orphan(workload) && loop_.now_ms() < timers_of(path).missing_until_ms) {
+        const std::string path = path_in(file);
+        bool is_gone = !path.empty() && !has_pod_of(pods, path);
+        if (is_gone && loop_.now_ms() < timers_of(path).missing_until_ms) {
             continue;
         }
-        if (is_gone && !has_pod_of(pods, path)) { // otherwise a new workload has its name
+        if (is_gone) {
             const client::Answer answer = co_await api.get(api_path_of(path));
-            is_gone = answer.is(404) && !has_pod_of(pods, workload) && workload_in(file) == workload;
+            is_gone = answer.is(404) && !has_pod_of(pods, path) && platform::exists(file);
         }
-        // A pod without an owner is redeployed by deleting it and creating it again.
-        const uint64_t kept_ms =
-            workload.ends_with(" -") ? limits::state_collect_ms : limits::state_orphan_ms;
         uint64_t &until_ms = timers_of(path).missing_until_ms;
-        if (is_gone && until_ms == 0) {
-            until_ms = loop_.now_ms() + kept_ms;
-        } else if (until_ms != 0 && (!is_gone || loop_.now_ms() >= until_ms)) {
+        if (!is_gone) {
             until_ms = 0;
-            if (is_gone) {
-                platform::remove_file(file);
-            }
+        } else if (until_ms == 0) {
+            until_ms = loop_.now_ms() + limits::state_orphan_ms;
         } else {
-            continue;
+            until_ms = 0;
+            platform::remove_file(file);
+            list();
         }
-        list();
     }
 }
 

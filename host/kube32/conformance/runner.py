@@ -10,6 +10,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
+from kube32.client import saved_states
 from kube32.client.api import ApiError
 from kube32.conformance import crashes, own
 from kube32.conformance._evidence.survival import Witness
@@ -19,6 +20,7 @@ from kube32.conformance.scenario import Scenario
 from kube32.conformance.session import Session, Settings, manifest
 from kube32.conformance.side import Side
 from kube32.model.objects import is_true, name_of, spec_of
+from kube32.model.workloads import Workload, paths_on
 
 _HURRIED_S = 1  # for each step of the cleanup, once a node is lost
 
@@ -224,6 +226,16 @@ async def _await_release(session: Session, failure: type[BaseException] | None, 
             partial(_pods_left, session, node.name),
             lambda left: left == [],
         )
+    await _delete_saved_states(session)
+
+
+async def _delete_saved_states(session: Session) -> None:
+    """A node would keep the state of the scenario's deleted workloads for a day."""
+    usable = {node.name for node in session.side.schedulable}
+    for node in await session.items("Node"):
+        for path in paths_on(node) if name_of(node) in usable else ():
+            if path.startswith(session.namespace):
+                await saved_states.delete(session.side.client, name_of(node), Workload(path))
 
 
 async def _pods_left(session: Session, node: str) -> list[str] | str:

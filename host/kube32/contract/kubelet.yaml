@@ -33,9 +33,11 @@ endpoints:
     note: "the node's own log"
   # A record is the line "NAMESPACE/PLURAL/NAME UID GENERATION", then the value. A pod reads a new value when it starts.
   savedStates:
-    methods: [GET, PUT]
+    methods: [GET, PUT, DELETE]
     path: []
     note: "GET: each workload's saved state, as a line with the record's length, then the record; PUT: the body is one record"
+    parameters:
+      workload: "DELETE: the NAMESPACE/PLURAL/NAME whose record is deleted, if there is one"
     refusals: [BadRequest, InsufficientStorage]
   events:
     methods: [POST]

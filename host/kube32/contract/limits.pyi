@@ -140,7 +140,11 @@ class Constants(Mapping[str, int]):
     state_collect_ms: Final[int]
     """30000: between a node's checks for saved state whose workload was deleted"""
     state_orphan_ms: Final[int]
-    """86400000: a node keeps the saved state of a deleted workload this long, in case a restored backup brings it back"""
+    """86400000: a node keeps the saved state of a deleted workload this long, for a new workload of the same name"""
+    state_stop_bytes: Final[int]
+    """4096: saved state that k32_stop may write beyond the write limit"""
+    state_retry_ms: Final[int]
+    """3000: a new pod waits this long after a refused write of its workload has become possible"""
     pod_publish_stall_ms: Final[int]
     """1000: if the control plane has not taken an event in this time, a full queue drops its oldest event, so that local subscribers still get new ones"""
     event_stream_annotation_bytes: Final[int]
@@ -725,6 +729,8 @@ class Limits(Constants):
         pod_place_kept_ms: int = ...,
         state_collect_ms: int = ...,
         state_orphan_ms: int = ...,
+        state_stop_bytes: int = ...,
+        state_retry_ms: int = ...,
         pod_publish_stall_ms: int = ...,
         event_stream_annotation_bytes: int = ...,
         event_stream_name_bytes: int = ...,

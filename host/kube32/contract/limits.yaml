@@ -77,7 +77,9 @@ constants:
   state_overhead_bytes:       {value: 160, note: "counted for each write of saved state, in addition to its length"}
   pod_place_kept_ms:          {value: 5000, note: "waiting pods leave a node's free place to the replacement of a driver or rules pod for at most this long"}
   state_collect_ms:           {value: 30000, note: "between a node's checks for saved state whose workload was deleted"}
-  state_orphan_ms:            {value: 86400000, note: "a node keeps the saved state of a deleted workload this long, in case a restored backup brings it back"}
+  state_orphan_ms:            {value: 86400000, note: "a node keeps the saved state of a deleted workload this long, for a new workload of the same name"}
+  state_stop_bytes:           {value: 4096, note: "saved state that k32_stop may write beyond the write limit"}
+  state_retry_ms:             {value: 3000, note: "a new pod waits this long after a refused write of its workload has become possible"}
   pod_publish_stall_ms:       {value: 1000, note: "if the control plane has not taken an event in this time, a full queue drops its oldest event, so that local subscribers still get new ones"}
   event_stream_annotation_bytes: {value: 1024, note: "the annotation kube32.io/event-stream of one Ingress or Service"}
   event_stream_name_bytes:    {value: 32, note: "name of a Server-Sent Event; a longer one is left out"}

@@ -510,7 +510,7 @@ answers:
   daemon_pod:        "it belongs to a DaemonSet, which has a pod on each node"
   no_other_node:     "there is no other node that is Ready and not cordoned"
   stays_at_home:     "pod {pod} remains on its home node, and resumes when that node starts again"
-  stays_with_node:   "pod {pod} cannot migrate ({cause}) and has no controller to recreate it, so it remains on node {node}, which is shutting down"
+  stays_with_node:   "pod {pod} cannot migrate ({cause}) or restart on another node, so it remains on node {node}, which is shutting down"
   exec_refused:      "pods are WebAssembly modules without processes or a shell: nothing can be executed in them; kubectl logs -f shows what they print"
 
 # Why a move or a save fails (status.message).
@@ -580,6 +580,7 @@ scheduling:
   claim_ephemeral:   "waiting for ephemeral volume controller to create the persistentvolumeclaim \"{claim}\""
   claim_not_owned:   "PVC \"{claim}\" was not created for pod \"{pod}\" (pod is not owner)"
   claim_unbound:     "pod has unbound immediate PersistentVolumeClaims"
+  state_elsewhere:   "waiting for the saved state on node {node}; to start without it, annotate the Device or Deployment with kube32.io/newer-state-on={node}"
   crowded:           "{waiting} pods are unscheduled; {missing} more will be created as those are scheduled (cluster capacity: {room} pods)"
   gated_reason:      SchedulingGated
   gated:             "Scheduling is blocked due to non-empty scheduling gates"

@@ -130,6 +130,7 @@ class Names:
     ann_uses_devices: Final = "kube32.io/uses-devices"
     ann_made_for: Final = "kube32.io/made-for"
     ann_selected_node: Final = "volume.kubernetes.io/selected-node"
+    ann_without_files_on: Final = "kube32.io/without-files-on"
     configmap_ca: Final = "kube-root-ca.crt"
     service_account: Final = "default"
     resource_hardware_prefix: Final = "hardware.kube32.io/"

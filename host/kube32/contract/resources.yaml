@@ -769,6 +769,7 @@ names:
   ann_away: kube32.io/away                       # why such a pod last left that node: "displaced" or "moved"
   # Of a pod: the node whose newer saved state it started without. Of a Deployment or Device: NODE=DIGEST, separated by
   # commas, for each node that was down when deploy moved it away. The digest is of the value that it got instead.
+  # A user may name one NODE without a digest. The workload's pods do not wait for the state on these nodes.
   ann_newer_state_on: kube32.io/newer-state-on
   saved_state_prefix: kube32.io/state/           # in a Node's volumesInUse, before NAMESPACE/PLURAL/NAME/GENERATION
   ann_blobs: kube32.io/blobs                     # names of the node's blobs that a pod may open
@@ -871,6 +872,7 @@ names:
   ann_uses_devices: kube32.io/uses-devices       # of a workload: the Devices that its Python code names
   ann_made_for: kube32.io/made-for               # of a claim that nobody had created: the pod that named it
   ann_selected_node: volume.kubernetes.io/selected-node
+  ann_without_files_on: kube32.io/without-files-on  # of a PVC: another node on which pods may start without its files
   configmap_ca: kube-root-ca.crt
   service_account: default
   resource_hardware_prefix: hardware.kube32.io/

@@ -821,6 +821,8 @@ class Protections:
         """the label pod-security.kubernetes.io/enforce of its namespace forbids the capability {capability}; remove the capability, or set the label to privileged"""
     def single_pod(self, *, pod: object) -> str:
         """a PVC that it mounts has the access mode ReadWriteOncePod, and pod {pod} already uses it"""
+    def files_elsewhere(self, *, claim: object, node: object) -> str:
+        """the files of PVC {claim} are on node {node}; name that node, or copy them with kube32-cli deploy --node"""
     def node_selector(self, *, node: object) -> str:
         """node {node} does not match its nodeSelector; remove nodeName or nodeSelector, or label the node"""
 
@@ -1968,7 +1970,7 @@ class Answers:
     def stays_at_home(self, *, pod: object) -> str:
         """pod {pod} remains on its home node, and resumes when that node starts again"""
     def stays_with_node(self, *, pod: object, cause: object, node: object) -> str:
-        """pod {pod} cannot migrate ({cause}) and has no controller to recreate it, so it remains on node {node}, which is shutting down"""
+        """pod {pod} cannot migrate ({cause}) or restart on another node, so it remains on node {node}, which is shutting down"""
     def exec_refused(self) -> str:
         """pods are WebAssembly modules without processes or a shell: nothing can be executed in them; kubectl logs -f shows what they print"""
 
@@ -2099,6 +2101,8 @@ class Scheduling:
         """PVC \"{claim}\" was not created for pod \"{pod}\" (pod is not owner)"""
     def claim_unbound(self) -> str:
         """pod has unbound immediate PersistentVolumeClaims"""
+    def state_elsewhere(self, *, node: object) -> str:
+        """waiting for the saved state on node {node}; to start without it, annotate the Device or Deployment with kube32.io/newer-state-on={node}"""
     def crowded(self, *, waiting: object, missing: object, room: object) -> str:
         """{waiting} pods are unscheduled; {missing} more will be created as those are scheduled (cluster capacity: {room} pods)"""
     def gated_reason(self) -> str:

@@ -16,8 +16,9 @@ from kube32.client.api import ApiClient, ApiError
 from kube32.client.events import EventRecorder
 from kube32.client.informer import Informer
 from kube32.client.tasks import Tasks
-from kube32.contract import NAMES, Limits
+from kube32.contract import NAMES, Limits, text
 from kube32.controllers.lost_pods import is_lost
+from kube32.model.homes import is_away
 from kube32.model.objects import (
     Key,
     Obj,
@@ -36,7 +37,7 @@ from kube32.model.objects import (
     uid_of,
 )
 from kube32.model.state_records import MAX_GENERATION, StateRecord
-from kube32.model.workloads import Workload, state_generation, workload_of
+from kube32.model.workloads import Workload, paths_on, state_generation, workload_of
 
 T = TypeVar("T")
 _POLL_S = 0.25
@@ -52,10 +53,14 @@ class _OutOfReach(Exception):
 
 @dataclass(frozen=True, slots=True)
 class Clearance:
-    """The pod may go to its node now, with these annotations, unless `wait_s` says when to check again."""
+    """The pod may go to its node now, with these annotations, unless `wait_s` says when to check again.
+
+    `cause` explains a wait that may last.
+    """
 
     wait_s: float = 0.0
     annotations: dict[str, str] | None = None
+    cause: str = ""
 
 
 @dataclass(slots=True)
@@ -69,6 +74,9 @@ class _History:
     # The node whose copy was out of reach, and the value that the workload got instead.
     missed_node: str = ""
     substitute: bytes | None = None
+    # The node whose copy the next pod does not wait for, because the workload ran there only temporarily, or has
+    # started without that copy before.
+    waived_node: str = ""
     is_copying: bool = False
     is_wait_reported: bool = False
     prepared_node: str = ""
@@ -85,6 +93,7 @@ class StateHandover:
         self.on_wait: Callable[[Key], None] = lambda _: None
         self._client = client
         self._pods, self._nodes, self._deployments = watches["Pod"], watches["Node"], watches["Deployment"]
+        self._devices = watches["Device"]
         # A node that has failed is declared lost before this timeout.
         self._timeout_s = 2 * limits.node_lost_ms / 1000
         self._events = events
@@ -102,8 +111,8 @@ class StateHandover:
             await self._tasks.close()
 
     def _on_node(self, kind: str, node: Obj, old: Obj | None) -> None:
-        if kind == "DELETED" or _paths_on(node) != _paths_on(old or {}):
-            self._listed_paths = {path for each in self._nodes.items.values() for path in _paths_on(each)}
+        if kind == "DELETED" or paths_on(node) != paths_on(old or {}):
+            self._listed_paths = {path for each in self._nodes.items.values() for path in paths_on(each)}
             for path in self._histories.keys() - self._listed_paths:
                 if not self._histories[path].is_copying:
                     del self._histories[path]
@@ -112,7 +121,12 @@ class StateHandover:
         if not self._listed_paths or workload_of(pod).path not in self._listed_paths:
             return
         if old is not None and _is_live(old) and (kind == "DELETED" or not _is_live(pod)):
-            self._history_of(old).last_node = node_of(old)
+            history = self._history_of(old)
+            history.last_node = node_of(old)
+            if is_away(old):
+                history.waived_node = node_of(old)
+            elif history.waived_node == node_of(old):
+                history.waived_node = ""
             # A failover restores the checkpoint's value, without the saves that followed it.
             if uid_of(pod) != uid_of(old) and is_lost(self._nodes.get("", node_of(old))):
                 self._events.event(pod, "StaleState", node=node_of(old))
@@ -147,7 +161,8 @@ class StateHandover:
         if has_snapshot or workload_of(pod).path not in self._listed_paths or not self._is_single(pod):
             return Clearance()
         history = self._history_of(pod)
-        if history.is_copying:
+        # The pod of a deleted workload of the same name may still save a value as it stops.
+        if history.is_copying or any(self._is_predecessor(other, pod) for other in self._siblings(pod)):
             return Clearance(_POLL_S)
         history.next_node = ""
         deployment, live = self._deployment_of(pod), filter(_is_live, self._siblings(pod))
@@ -156,8 +171,17 @@ class StateHandover:
             self.on_wait(key_of(deployment))
             return Clearance(_POLL_S)
         prepared, history.prepared_node = history.prepared_node, ""
+        missed = history.missed_node
+        if self._must_wait_for(missed, pod, target) and (
+            prepared == target or not self._is_reachable(missed)
+        ):
+            cause = text.scheduling.state_elsewhere(node=missed)
+            if deployment and not history.is_wait_reported:
+                self._events.event(deployment, "FailedScheduling", cause=cause)
+            history.is_wait_reported = True
+            return Clearance(_NODE_POLL_S, cause=cause)
         if prepared == target and _now() < history.prepared_until:
-            missed = history.missed_node
+            history.waived_node, history.is_wait_reported = missed, False
             return Clearance(annotations={NAMES.ann_newer_state_on: missed} if missed else None)
         sources = self._sources(pod, target)
         is_in_place = sources[:1] in ([], [target]) and not history.missed_node
@@ -168,7 +192,7 @@ class StateHandover:
                 self._events.event(self._deployment_of(pod) or pod, "WaitsForState", node=target)
             history.is_wait_reported = True
             return Clearance(_NODE_POLL_S)
-        history.is_copying, history.is_wait_reported = True, False
+        history.is_copying = True
         self._tasks.spawn(self._hand_over, pod, target, history)
         return Clearance(_POLL_S)
 
@@ -176,10 +200,7 @@ class StateHandover:
 
     def _history_of(self, pod: Obj) -> _History:
         workload = workload_of(pod)
-        history = self._histories.get(workload.path)
-        if history is None or history.workload != workload:
-            history = self._histories[workload.path] = _History(workload)
-        return history
+        return self._histories.setdefault(workload.path, _History(workload))
 
     def _deployment_of(self, pod: Obj) -> Obj | None:
         owner = controller_of(pod) or {}
@@ -191,6 +212,26 @@ class StateHandover:
         workload = workload_of(pod)
         others = (other for other in self._pods.items.values() if uid_of(other) != uid_of(pod))
         return [other for other in others if workload_of(other) == workload and not is_finished(other)]
+
+    def _is_predecessor(self, other: Obj, pod: Obj) -> bool:
+        return workload_of(other).uid != workload_of(pod).uid and self._is_reachable(node_of(other))
+
+    def _must_wait_for(self, source: str, pod: Obj, target: str) -> bool:
+        """Whether a user has moved the pod's workload away from `source`, and has not given up the state there.
+
+        Any other pod is failing over, and starts with the newest copy within reach.
+        """
+        if source in (target, self._history_of(pod).waived_node):
+            return False
+        if source not in self._generations(workload_of(pod)) or any(map(is_away, self._siblings(pod))):
+            return False
+        reference = controller_of(pod) or {}
+        if reference.get("kind") == "Device":
+            owner = self._devices.get(namespace_of(pod), str(reference.get("name")))
+        else:
+            owner = self._deployment_of(pod) if node_of(pod) else None
+        given_up = annotation(owner or {}, NAMES.ann_newer_state_on) or ""
+        return owner is not None and f",{source}=" not in f",{given_up}="
 
     def _is_single(self, pod: Obj) -> bool:
         """Replicas on several nodes have a value on each, and none of those replaces another."""
@@ -218,11 +259,7 @@ class StateHandover:
         last_node = node_of(live[-1]) if live else history.last_node
         generations = self._generations(history.workload)
         holders = sorted(generations, key=lambda node: (-generations[node], node != target))
-        if last_node:
-            return list(dict.fromkeys([last_node, *holders]))
-        # A node that is down still lists the state of a deleted Deployment of the same name.
-        is_new = (self._deployment_of(pod) or {}).get("metadata", {}).get("generation") == 1
-        return [node for node in holders if not is_new or self._is_reachable(node)]
+        return list(dict.fromkeys([last_node, *holders])) if last_node else holders
 
     def _needs_promotion(self, pod: Obj, target: str) -> bool:
         """Whether the target's own copy lacks the highest generation, and can be rewritten without losing a save."""
@@ -244,7 +281,9 @@ class StateHandover:
             while any(map(self._is_unsettled, self._siblings(pod))) and _now() < deadline:  # noqa: ASYNC110
                 await asyncio.sleep(_POLL_S)
             await self._copy_newest(pod, target, history)
-            history.last_node = history.prepared_node = target
+            if not self._must_wait_for(history.missed_node, pod, target):
+                history.last_node = target
+            history.prepared_node = target
             history.prepared_until = _now() + _VALID_S
         finally:
             history.is_copying = False
@@ -298,11 +337,6 @@ class StateHandover:
                     break
             await asyncio.sleep(_NODE_POLL_S)
         raise _OutOfReach
-
-
-def _paths_on(node: Obj) -> set[str]:
-    entries = status_of(node).get("volumesInUse") or ()
-    return {entry.removeprefix(NAMES.saved_state_prefix).rpartition("/")[0] for entry in entries}
 
 
 def _is_live(pod: Obj) -> bool:

@@ -213,6 +213,8 @@ class Scheduler:
         clearance = self._handover.prepare(pod, placement.node) if self._handover else Clearance()
         if clearance.wait_s:
             self._queue.add_after(key, clearance.wait_s)
+            if clearance.cause:
+                await self._explain(pod, clearance.cause)
             return
         ticket = self._bookings.book(pod, placement.node)
         self._tickets[key] = ticket

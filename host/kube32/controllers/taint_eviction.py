@@ -40,6 +40,7 @@ from kube32.model.objects import (
     spec_of,
     uid_of,
 )
+from kube32.model.workloads import can_only_return
 
 _Ticket = tuple[str, str, str]
 _LOOK_AGAIN_S = 5.0
@@ -173,11 +174,14 @@ class TaintEviction:
         self._forget(ticket)
 
     def _can_run_nowhere_else(self, pod: Obj) -> bool:
-        """Whether the pod is pinned or holds hardware, and no replacement would run on another node."""
+        """Whether the pod is pinned, holds hardware or was saved by its node, and no other node would replace it."""
         owner = controller_of(pod)
         if owner is not None and owner.get("kind") == "Device":
             return True
         if annotation(pod, NAMES.ann_pinned_to) == node_of(pod):
+            return True
+        was_stopped = annotation(self._nodes.get("", node_of(pod)) or {}, NAMES.ann_left) == "true"
+        if was_stopped and can_only_return(pod, self._nodes.items.values()):
             return True
         if request_of(pod) is None:
             return False

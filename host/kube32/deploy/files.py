@@ -33,7 +33,7 @@ def claims_in(obj: Obj) -> list[str]:
 
 
 def separations(found: Inventory, pod: Obj, claims: list[Obj]) -> list[str]:
-    """Describes each PVC of the pod that is on another node, as after rollout undo."""
+    """Describes each PVC of the pod that is on another node, as after a move that could not copy it."""
     others = {name for name in found.nodes or () if name != node_of(pod) and _has_storage(found, name)}
     return [
         f"runs without the files of pvc/{name_of(claim)} on node {holder_of(claim)}"
@@ -71,16 +71,22 @@ async def _add_claim(
         return NodeFolder(cluster, node, f"volumes/{spec_of(claim)['volumeName']}")
 
     holder = holder_of(claim)
-    latest = source if source and _has_storage(found, source) else holder
-    used = change.node if change.before and not source else latest
+    # The API server refuses a pod on any other node, so an edit of nodeName alone has not moved the program.
+    visited = {*change.homes, annotation(claim, NAMES.ann_without_files_on)}
+    latest = source if source in visited and _has_storage(found, source) else holder
+    used = change.node if change.before and not source and change.node in visited else latest
     if holder == change.node != used and await _adds_nothing(found, folder(used), folder(holder)):
         used = holder  # the program returns to its files
     for node in sorted({holder, latest}.intersection(found.nodes or ()) - {used, change.node}):
         await _name_staying(actions, found, claim, folder(node), used)
+    is_bound = holder in ("", change.node)
     if used not in ("", change.node):
-        await _add_copy(actions, found, change, claim, folder(used), folder(change.node))
-    elif holder != change.node and holder == destination_of(change.before):  # a move there is abandoned
+        is_bound |= await _add_copy(actions, found, change, claim, folder(used), folder(change.node))
+    elif not is_bound and holder == destination_of(change.before):  # a move there is abandoned
         actions.add(partial(_bind, cluster, claim, change.node))
+        is_bound = True
+    if not is_bound and annotation(claim, NAMES.ann_without_files_on) != change.node:
+        actions.add(partial(_annotate, cluster, claim, {NAMES.ann_without_files_on: change.node}))
 
 
 async def _adds_nothing(found: Inventory, away: NodeFolder, home: NodeFolder) -> bool:
@@ -150,7 +156,8 @@ async def _shortage(found: Inventory, new: NodeFolder, sizes: dict[str, int], pr
 
 async def _add_copy(
     actions: Actions, found: Inventory, change: Change, claim: Obj, old: NodeFolder, new: NodeFolder
-) -> None:
+) -> bool:
+    """Returns whether the files will be copied."""
     subject = f"pvc/{name_of(claim)}"
     sizes, unreadable = await _inspect(found, old) if _has_storage(found, old.node) else ({}, "")
     present, unwritable = await _inspect(found, new)
@@ -158,10 +165,10 @@ async def _add_copy(
     if obstacle := obstacle or await _shortage(found, new, sizes, present):
         if sizes or unreadable:
             _add_loss(actions, change, _staying(claim, old, list(sizes), obstacle))
-        return
+        return False
     if not _has_storage(found, old.node):
         actions.findings.warn(f"node {old.node} has no microSD card, so no files of {subject} are copied")
-        return
+        return False
     names = copyable(sizes, old, new)
     if rest := sorted(sizes.keys() - names):
         nodes = [(found.nodes or {}).get(folder.node, {}) for folder in (old, new)]
@@ -183,6 +190,7 @@ async def _add_copy(
         )
     detail = f"copied from {old.node} to {new.node} with {_listed(names) or 'no files'}; the originals stay"
     actions.add(partial(_copy, claim, old, new), subject, detail)
+    return True
 
 
 def _has_storage(found: Inventory, node: str) -> bool:
@@ -232,5 +240,9 @@ async def _copy(claim: Obj, old: NodeFolder, new: NodeFolder) -> None:
 
 
 async def _bind(cluster: Cluster, claim: Obj, node: str) -> None:
-    patch = {"metadata": {"annotations": {NAMES.ann_selected_node: node}}}
+    await _annotate(cluster, claim, {NAMES.ann_selected_node: node, NAMES.ann_without_files_on: None})
+
+
+async def _annotate(cluster: Cluster, claim: Obj, annotations: Obj) -> None:
+    patch = {"metadata": {"annotations": annotations}}
     await cluster.client.patch(_KIND, name_of(claim), patch, namespace_of(claim))

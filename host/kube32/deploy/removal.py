@@ -17,6 +17,7 @@ from kube32.deploy import (
     migrations,
     owners,
     replacing,
+    saved_state,
     snapshots,
     stopping_drivers,
     values,
@@ -30,6 +31,7 @@ from kube32.model.devices import home_of
 from kube32.model.objects import Obj, name_of, namespace_of, node_of, uid_of
 from kube32.model.projects import is_of_page
 from kube32.model.rule_sets import rules_of
+from kube32.model.workloads import KINDS
 from kube32.operations import objects as operations_objects
 from kube32.project import device_file, ownership
 from kube32.project.files import files_of
@@ -166,6 +168,9 @@ def _add_others(actions: Actions, cluster: Cluster, found: Inventory, objects: l
                 actions.findings.warn(f"pod/{name_of(pod)} may run until node {node_of(pod)} reconnects")
             else:
                 actions.add(partial(operations_objects.wait_until_gone, cluster, [pod]))
+        for obj in objects:
+            if obj["kind"] in KINDS.values():
+                actions.add(partial(saved_state.discard, cluster, obj, [*map(node_of, found.pods_of(obj))]))
 
 
 def _add_shared(
@@ -199,6 +204,8 @@ async def _add_devices(actions: Actions, cluster: Cluster, found: Inventory, dev
         for device in devices:
             if (pod := found.driver(name_of(device))) and not found.is_down(home_of(device)):
                 actions.add(partial(stopping_drivers.wait, cluster, device, pod))
+        for device in filter(values.may_save, devices):
+            actions.add(partial(saved_state.discard, cluster, device, [home_of(device)]))
 
 
 async def _delete(cluster: Cluster, obj: Obj) -> None:

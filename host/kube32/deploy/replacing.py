@@ -84,6 +84,10 @@ async def add_change(actions: Actions, cluster: Cluster, plan: Plan, change: Cha
     if move and move.obstacle:
         what = "its saved state" if move.choice and move.choice.record else "any saved state"
         actions.losses.append(saved_state.loss("the program", move.choice, what, move.obstacle))
+    if not (change.before or change.is_page) and (node := _abandoned_node(found, change, move)):
+        actions.losses.append(
+            saved_state.loss("the program", None, "its saved state", f"node {node} is not Ready")
+        )
     actions.findings.extend(
         Place().warning(
             f"pod {name_of(pod)} crashed before this deploy, which does not restart it, so its error may be out of "
@@ -130,6 +134,16 @@ def warn_if_down(actions: Actions, found: Inventory, node: str) -> None:
         actions.findings.warn(
             f"the project may also run on node {node}, with its outputs on, until that reconnects"
         )
+
+
+def _abandoned_node(found: Inventory, change: Change, move: Move | None) -> str:
+    """The node that is down and has the state of a Deployment which moves or is recreated elsewhere, or ""."""
+    if change.kind != "Deployment" or not change.node:
+        return ""
+    if not change.before:
+        return saved_state.unreachable_holder(found, change.after, change.node)
+    source = move.source if move else ""
+    return source if source in saved_state.holders(found, change.before) and found.is_down(source) else ""
 
 
 def _is_replaced(change: Change) -> bool:
@@ -234,6 +248,7 @@ async def _apply(cluster: Cluster, plan: Plan, change: Change, move: Move | None
     if annotation(stored, STOPPED):
         patch = {"metadata": {"annotations": {STOPPED: None}}, "spec": {"replicas": change.replicas}}
         stored = await cluster.client.patch("Deployment", name_of(stored), patch, namespace_of(stored))
+    await saved_state.give_up(cluster, stored, _abandoned_node(plan.inventory, change, move))
     change.after = stored
     return detail
 

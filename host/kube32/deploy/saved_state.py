@@ -7,15 +7,20 @@ the workload still has that value, the copy that it left is the newer one. The f
 
 import hashlib
 import re
+from collections.abc import Iterable
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
+from http import HTTPStatus
 
 from kube32.client import saved_states
+from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
 from kube32.console.findings import Findings
 from kube32.contract import NAMES
+from kube32.deploy import inventory
 from kube32.deploy.actions import Loss
 from kube32.deploy.inventory import Inventory
-from kube32.model.objects import Obj, annotation, name_of, namespace_of, uid_of
+from kube32.model.objects import Obj, annotation, is_true, name_of, namespace_of, status_of, uid_of
 from kube32.model.state_records import MAX_GENERATION, StateRecord
 from kube32.model.workloads import NO_UID, Workload, state_generation
 from kube32.operations.objects import short_title
@@ -54,16 +59,78 @@ def loss(subject: str, choice: Choice | None, what: str, obstacle: str) -> Loss:
     return Loss(subject, f"lose {what}, because {obstacle}")
 
 
-def _workload(obj: Obj) -> Workload:
-    path = f"{namespace_of(obj)}/{obj['kind'].lower()}s/{name_of(obj)}"
+def _workload(obj: Obj, default_namespace: str = "") -> Workload:
+    path = f"{namespace_of(obj) or default_namespace}/{obj['kind'].lower()}s/{name_of(obj)}"
     return Workload(path, NO_UID if obj["kind"] == "Pod" else uid_of(obj))
 
 
 def holders(found: Inventory, obj: Obj, preferred: str = "") -> list[str]:
-    """The nodes that report saved state of a workload, the highest generation first. None reports a Device's."""
-    generations = {name: state_generation(node, _workload(obj)) for name, node in (found.nodes or {}).items()}
+    """The nodes that report saved state of a workload, the highest generation first."""
+    workload = _workload(obj, found.namespace)
+    generations = {name: state_generation(node, workload) for name, node in (found.nodes or {}).items()}
     names = [name for name in generations if generations[name] >= 0]
     return sorted(names, key=lambda name: (-generations[name], name != preferred))
+
+
+def unreachable_holder(found: Inventory, obj: Obj, target: str) -> str:
+    """The node with the newest state of a workload, if that node is down and is not `target`. Otherwise ""."""
+    newest = next(iter(holders(found, obj, target)), target)
+    return newest if newest != target and found.is_down(newest) else ""
+
+
+async def give_up(cluster: Cluster, stored: Obj, node: str) -> None:
+    """Lets a Device or a Deployment start without its state on `node`, for which the control plane would wait."""
+    missed = _missed(stored)
+    if stored["kind"] in ("Device", "Deployment") and node not in ("", *dict(missed)):
+        await _record_missed(cluster, stored, [*missed, (node, "unknown")][-_MAX_ENTRIES:])
+
+
+async def _record_missed(cluster: Cluster, obj: Obj, missed: list[tuple[str, str]]) -> None:
+    entries = ",".join(map("=".join, missed))
+    patch = {"metadata": {"annotations": {NAMES.ann_newer_state_on: entries or None}}}
+    await cluster.client.patch(obj["kind"], name_of(obj), patch, namespace_of(obj))
+
+
+async def discard(cluster: Cluster, obj: Obj, last_nodes: Iterable[str]) -> None:
+    """Deletes each copy of a deleted workload's state, and warns of those that stay. Call it after its pods have ended.
+
+    The `last_nodes` of those pods may have a copy that they do not report yet.
+    """
+    workload = _workload(obj)
+    nodes = {name_of(node): node for node in await inventory._if_allowed(cluster, "Node", "") or ()}
+    listed = {name for name, node in nodes.items() if state_generation(node, workload) >= 0}
+    for name in sorted({*listed, *last_nodes} - {""}):
+        if name in nodes and not is_true(nodes[name], "Ready"):
+            obstacle = "that node is not Ready"
+            await _unlist(cluster, nodes[name], workload)
+        else:
+            obstacle = await _delete_copy(cluster, name, workload)
+        if obstacle and name in listed:
+            cluster.findings.warn(
+                f"the saved state of {short_title(obj)} stays on node {name}, because {obstacle}; "
+                "a workload of the same name that is created there within a day gets it"
+            )
+
+
+async def _delete_copy(cluster: Cluster, node: str, workload: Workload) -> str:
+    """Returns why it could not be deleted, or ""."""
+    try:
+        await saved_states.delete(cluster.client, node, workload)
+    except (ApiError, OSError) as error:
+        is_forbidden = isinstance(error, ApiError) and error.code == HTTPStatus.FORBIDDEN
+        return "you may not use nodes/proxy" if is_forbidden else "that node is not responding"
+    return ""
+
+
+async def _unlist(cluster: Cluster, node: Obj, workload: Workload) -> None:
+    """A new workload of the same name would otherwise wait for the copy on this node, which is down."""
+    prefix = f"{NAMES.saved_state_prefix}{workload.path}/"
+    entries = status_of(node).get("volumesInUse") or []
+    others = [entry for entry in entries if not entry.startswith(prefix)]
+    if others != entries:
+        with suppress(ApiError):
+            patch = {"status": {"volumesInUse": others or None}}
+            await cluster.client.patch("Node", name_of(node), patch, subresource="status")
 
 
 async def read(cluster: Cluster, obj: Obj, node: str) -> StateRecord | None:
@@ -141,7 +208,5 @@ async def hand_over(cluster: Cluster, found: Inventory, obj: Obj, planned: Choic
             # The control plane copies from the source too, and so would the next command after an interruption.
             await saved_states.write(cluster.client, choice.source, replace(newest, generation=highest))
     if obj["kind"] != "Pod" and choice.missed != _missed(obj):
-        entries = ",".join(map("=".join, choice.missed))
-        patch = {"metadata": {"annotations": {NAMES.ann_newer_state_on: entries or None}}}
-        await cluster.client.patch(obj["kind"], name_of(obj), patch, namespace_of(obj))
+        await _record_missed(cluster, obj, choice.missed)
     return choice

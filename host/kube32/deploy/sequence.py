@@ -119,6 +119,9 @@ async def _transfers(cluster: Cluster, plan: Plan, actions: Actions) -> dict[str
     for step in plan.steps:
         if not plan.force:
             await values.check_unit(cluster, plan.inventory, step)
+        if not step.before and (node := _abandoned_node(plan, step)):
+            obstacle = f"node {node} is not Ready"
+            actions.losses.append(saved_state.loss(f"device/{step.name}", None, "its saved value", obstacle))
         if (transfer := await values.transfer_for(cluster, plan.inventory, step)) is None:
             continue
         found[step.name] = transfer
@@ -131,6 +134,15 @@ async def _transfers(cluster: Cluster, plan: Plan, actions: Actions) -> dict[str
                 f"device/{step.name} gets {transfer.value} only once it runs; if this command fails, set it again"
             )
     return found
+
+
+def _abandoned_node(plan: Plan, step: Step) -> str:
+    """The node that is down and may have the state of a Device which moves or is recreated elsewhere, or ""."""
+    if not step.before:
+        return saved_state.unreachable_holder(plan.inventory, step.after, step.node)
+    source = home_of(step.before)
+    is_holder = step.moves and source in saved_state.holders(plan.inventory, step.before)
+    return source if is_holder and plan.inventory.is_down(source) else ""
 
 
 async def _push_modules(cluster: Cluster, plan: Plan) -> None:
@@ -205,7 +217,8 @@ async def _apply_device(cluster: Cluster, plan: Plan, step: Step, transfer: Tran
     leaves = (step.moves or step.changes_bus) and not plan.inventory.is_down(home_of(step.before))
     if step.is_outdated and not step.moves:
         await migrations.save_total(cluster, step.before)
-    await objects.apply(cluster, step.manifest, step.before)
+    stored = await objects.apply(cluster, step.manifest, step.before)
+    await saved_state.give_up(cluster, stored, _abandoned_node(plan, step))
     if step.is_outdated and not step.is_edited:
         await restarts.replace_driver(cluster, plan.inventory.driver(step.name))
     if leaves and is_own_driver(pod := plan.inventory.driver(step.name)):

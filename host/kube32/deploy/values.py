@@ -54,6 +54,11 @@ class Transfer:
     _choice: saved_state.Choice | None = None
 
 
+def may_save(device: Obj) -> bool:
+    """Whether the Device's driver can have saved state. A strip saves its color."""
+    return bool(spec_of(device).get("image")) or spec_of(device)["driver"] in (*VALUE_DRIVERS, "strip")
+
+
 async def value_of(cluster: Cluster, found: Inventory, device: Obj) -> Value | None:
     """None if the Device keeps nothing."""
     spec, is_down = spec_of(device), found.is_down(home_of(device))
@@ -114,6 +119,8 @@ async def transfer_for(cluster: Cluster, found: Inventory, step: Step) -> Transf
                 1,
             ) from None
         obstacle = "you may not use nodes/proxy"
+    if obstacle and source in saved_state.holders(found, step.before):
+        return Transfer(value, is_copied=True)  # by the control plane
     if obstacle:
         return Transfer(value, obstacle=obstacle if value.reading is None else "")
     choice = await saved_state.choose(cluster, found, step.before, source, step.node)

@@ -18,6 +18,7 @@ from kube32.model.projects import WORKLOADS, owners_of
 from kube32.operations import objects
 from kube32.project import delivery, manifests, memory, sockets
 from kube32.project import program as project_program
+from kube32.project.modules import saves_at_stop
 from kube32.project.ownership import claim, other_owners
 from kube32.project.program import Program
 from kube32.project.wanted import Wanted
@@ -54,7 +55,7 @@ def with_module(deployment: Obj, program: Program) -> Obj:
         sockets.revoke(program.sockets.settings, template, manifests.container_of(template, program.name))
     if program.sockets and program.sockets.settings.places:
         project_program.grant_sockets(program, template)
-    manifests.avoid_rolling_update(changed)
+    manifests.avoid_rolling_update(changed, not program.script and saves_at_stop(program.info))
     return changed
 
 
@@ -147,7 +148,7 @@ async def change_for(cluster: Cluster, plan: Plan, manifest: Obj, before: Obj) -
         and not change.restarts
         and "strategy" not in spec_of(manifest)
     ):
-        manifests.avoid_rolling_update(manifest, is_node_small=True)
+        manifests.avoid_rolling_update(manifest, must_stop_first=True)
     if spec_of(manifest).get("strategy") == objects.RECREATE:
         change.after["spec"]["strategy"] = objects.RECREATE
     return change

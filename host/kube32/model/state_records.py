@@ -14,6 +14,8 @@ VALUE_DRIVERS = {"number": "value", "flag": "value", "pulse-meter": "total", "hx
 """The built-in drivers that save state, and what it is called."""
 _NAME = r"[a-z0-9][a-z0-9.-]*"
 _HEADER = re.compile(rf"({_NAME}/(?:{'|'.join(KINDS)})/{_NAME}) (-|{_NAME}) ([0-9]{{1,10}})\n".encode())
+# The records of restored outputs at the end of a driver's state (firmware/modules/drivers/output_part.h).
+_LEVELS = re.compile(rb"(\x00out.{5})*(\x00out.)?\Z", re.DOTALL)
 _LENGTH = re.compile(rb"([0-9]{1,4})\n")
 
 
@@ -28,6 +30,11 @@ class StateRecord:
     def encoded(self) -> bytes:
         """The content of its file."""
         return f"{self.workload.path} {self.workload.uid} {self.generation}\n".encode() + self.value
+
+
+def without_levels(value: bytes) -> bytes:
+    """A driver's saved state without the levels that `restore` would give to its outputs."""
+    return _LEVELS.sub(b"", value)
 
 
 def file_name(workload: Workload) -> str:

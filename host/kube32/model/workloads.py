@@ -1,10 +1,22 @@
 """The workload that a pod belongs to, and which nodes have its saved state (k32_state_save)."""
 
 import re
-from dataclasses import dataclass
+from collections.abc import Iterable
+from dataclasses import dataclass, field
 
 from kube32.contract import NAMES
-from kube32.model.objects import Obj, annotation, controller_of, name_of, namespace_of, node_of, status_of
+from kube32.model.needs import volume_claims
+from kube32.model.objects import (
+    Obj,
+    annotation,
+    controller_of,
+    labels_of,
+    name_of,
+    namespace_of,
+    node_of,
+    spec_of,
+    status_of,
+)
 
 KINDS = {
     "pods": "Pod",
@@ -21,10 +33,10 @@ NO_UID = "-"
 
 @dataclass(frozen=True, slots=True)
 class Workload:
-    """`path` is NAMESPACE/PLURAL/NAME. A pod without an owner is its own workload, and only its name counts."""
+    """`path` is NAMESPACE/PLURAL/NAME, and identifies the workload. `uid` changes when the object is recreated."""
 
     path: str
-    uid: str = NO_UID
+    uid: str = field(default=NO_UID, compare=False)
 
 
 def workload_of(pod: Obj) -> Workload:
@@ -43,6 +55,21 @@ def state_generation(node: Obj, workload: Workload) -> int:
         if found := re.fullmatch(r"[0-9]{1,10}", entry[len(prefix) :] if entry.startswith(prefix) else ""):
             return int(found[0])
     return -1
+
+
+def paths_on(node: Obj) -> set[str]:
+    """The paths of the workloads whose saved state a Node reports."""
+    entries = status_of(node).get("volumesInUse") or ()
+    return {entry.removeprefix(NAMES.saved_state_prefix).rpartition("/")[0] for entry in entries}
+
+
+def can_only_return(pod: Obj, nodes: Iterable[Obj]) -> bool:
+    """Whether the pod's template, its PVCs or its nodeSelector allow a replacement only on the pod's own node."""
+    if annotation(pod, NAMES.ann_pinned_to) == node_of(pod) or any(volume_claims(pod)):
+        return True
+    selector = (spec_of(pod).get("nodeSelector") or {}).items()
+    others = (node for node in nodes if name_of(node) != node_of(pod))
+    return bool(selector) and not any(selector <= labels_of(node).items() for node in others)
 
 
 def is_tied_to_node(pod: Obj) -> bool:

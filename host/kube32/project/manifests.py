@@ -105,13 +105,13 @@ def apply_flags(pod: Obj, name: str, flags: PodFlags, needs: Needs) -> None:
     _grant(container, needs, flags.hardware or "", annotations)
 
 
-def avoid_rolling_update(obj: Obj, is_node_small: bool = False) -> None:
+def avoid_rolling_update(obj: Obj, must_stop_first: bool = False) -> None:
     """Gives a Deployment with the default strategy Recreate if its new pod would wait for the old one.
 
     It would wait for pins, devices and host ports, which have one owner, or for what a node has only enough of for
-    one such pod.
+    one such pod. With `must_stop_first`, the caller knows such a reason.
     """
-    if obj["kind"] == "Deployment" and (is_node_small or _is_exclusive(obj["spec"]["template"])):
+    if obj["kind"] == "Deployment" and (must_stop_first or _is_exclusive(obj["spec"]["template"])):
         default = {"type": "RollingUpdate", "rollingUpdate": {"maxSurge": "25%", "maxUnavailable": "25%"}}
         if obj["spec"].get("strategy") in (None, {}, default):
             obj["spec"]["strategy"] = {"type": "Recreate"}

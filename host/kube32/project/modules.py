@@ -24,6 +24,11 @@ def needs_of(info: ModuleInfo) -> Needs:
     return Needs(tuple(ABI.grants[name] for name in names), any(f.group == "files" for f in functions))
 
 
+def saves_at_stop(info: ModuleInfo) -> bool:
+    """Whether a module may save state in k32_stop, which the next pod of a rolling update would not load."""
+    return "k32_stop" in info.exports and "k32_state_save" in info.imported(ABI.module)
+
+
 def read_module(path: Path) -> tuple[bytes, ModuleInfo]:
     """Returns the file and what its sections say. Raises UserError if it is not a module that pods can run."""
     try:

@@ -15,7 +15,7 @@ from kube32.project import device_file, drivers, manifests, memory
 from kube32.project import socket_settings as project_socket_settings
 from kube32.project import sockets as project_sockets
 from kube32.project.files import MANIFEST
-from kube32.project.modules import check_name, needs_of, read_module
+from kube32.project.modules import check_name, needs_of, read_module, saves_at_stop
 from kube32.project.socket_settings import SocketSettings
 from kube32.project.source import Project
 from kube32.system import shell
@@ -186,7 +186,7 @@ def fill(program: Program) -> None:
         return
     manifests.run_module(pod, program.name, program.data, program.info, program.flags)
     grant_sockets(program, pod)
-    manifests.avoid_rolling_update(program.main)
+    manifests.avoid_rolling_update(program.main, saves_at_stop(program.info))
     if needs_of(program.info).files:
         manifests.add_claim(pod, program.name)
     if program.flags.port:

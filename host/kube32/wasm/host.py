@@ -201,6 +201,7 @@ class HostServices:
     `blobs` the one with the node's blobs, None if it keeps none, of which the pod may open `blob_names`. `heap` is the
     node's memory for pods. `args` is the argv of a WASI program. `outputs` collects the pins that the pod sets.
     `save_state` and `load_state` use the workload's saved state, and may return an error of the ABI.
+    `is_stopping` is set when k32_stop is called.
     `guards` returns the present value of the annotation kube32.io/guards. `pod_serial` is k32_pod_serial.
     """
 
@@ -223,6 +224,7 @@ class HostServices:
     outputs: set[int] = field(default_factory=set)
     save_state: Callable[[bytes], int] = lambda _value: ABI.errors["K32_ERR_NODEV"]
     load_state: Callable[[], bytes | int] = lambda: ABI.errors["K32_ERR_NODEV"]
+    is_stopping: bool = False
     edges: EdgeQueue = field(default_factory=EdgeQueue)
     guard: Guard | None = None
     sockets: Sockets | None = None

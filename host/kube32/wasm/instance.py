@@ -225,6 +225,7 @@ class Instance:
 
     def before_stop(self) -> None:
         """Tells the pod that its memory is about to be discarded."""
+        self.services.is_stopping = True
         self._abi.before_stop()
 
     def run(self) -> int:

@@ -29,8 +29,8 @@ async def test_a_pod_that_would_be_lost_stays_with_its_node(world: World) -> Non
     await departure.announce()
     await departure.empty()
     assert list(departure.stay.values()) == [
-        "pod echo cannot migrate (there is no other node that is Ready and not cordoned) and has no controller to "
-        "recreate it, so it remains on node one, which is shutting down"
+        "pod echo cannot migrate (there is no other node that is Ready and not cordoned) or restart on another "
+        "node, so it remains on node one, which is shutting down"
     ]
     assert await world.ask() == b"200"
 

@@ -5,7 +5,7 @@
 
 namespace kube32::controllers::saved_states {
 
-// "NAMESPACE/PLURAL/NAME UID" of the pod's workload, as a record begins.
+// "NAMESPACE/PLURAL/NAME" of the pod's workload, as a record begins.
 std::string workload_of(const Value &pod);
 // The generation that a Node lists for the workload, or -1.
 int64_t generation(const Value &node, std::string_view workload);

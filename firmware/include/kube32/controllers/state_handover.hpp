@@ -15,7 +15,9 @@ class StateHandover final : public Controller {
 
     // Starts the copy that the pod needs on `target`, if any. The pod need not exist yet.
     // Returns the milliseconds after which to check again, or 0 if it may go there now, with `annotations`.
-    uint32_t prepare(const Value &pod, std::string_view target, Value &annotations);
+    // `cause` is set for a wait that may last.
+    uint32_t prepare(const Value &pod, std::string_view target, Value &annotations,
+                     std::string *cause = nullptr);
     // Whether the old pod could still save state on one node while the new one starts on another.
     bool must_stop_first(const Value &deployment, const Value &old_pod) const;
     // The Deployment controller, which is told when a new pod waits for its old one to stop.
@@ -33,15 +35,19 @@ class StateHandover final : public Controller {
     std::string live_node(const Value &pod) const;
     std::string node_with_newer_state(const Value &pod, bool was_scheduled) const;
     bool is_single(const Value &pod) const;
+    bool has_predecessor(const Value &pod) const;
+    bool must_wait_for(std::string_view source, const Value &pod, std::string_view target);
     bool is_unsettled(const Value &pod) const;
     bool needs_promotion(const Value &pod, std::string_view target) const;
     void promote(std::string_view workload, std::string &record) const;
     async::Task<void> hand_over(Value pod, std::string target);
     async::Task<Value> copy_newest(const Value &pod, std::string_view target, const Value &nodes);
 
-    // By workload path: {workload, last, next, missed, substitute, copying, reported, prepared, until}.
+    // By workload path: {last, next, missed, substitute, waived, copying, reported, prepared, until}.
     // `next` is the scheduler's choice for a pod that waits for the old one to stop. `missed` is the node
     // whose copy was out of reach, and `substitute` a checksum of the value that was used instead.
+    // `waived` is the node whose copy the next pod does not wait for, because the workload ran there only
+    // temporarily, or has started without that copy before.
     Value histories_;
     Value warnings_; // by pod key, the node that its Event has to name
 };

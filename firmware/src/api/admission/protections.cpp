@@ -32,6 +32,13 @@ std::string refusal_by_claims(const Cluster &cluster, const Value &pod) {
     for (const Value &volume : pod.at("spec.volumes")) {
         const Value claim =
             cluster.get(Kind::PersistentVolumeClaim, namespace_of(pod), volume.str(claim_name));
+        // A DaemonSet has files on each node.
+        const std::string_view node = node_of(pod),
+                               holder = annotation(claim, names::ann_selected_node).str();
+        if (!node.empty() && node != holder && annotation(claim, names::ann_without_files_on) != node &&
+            !controller_of(pod).is("kind", "DaemonSet") && cluster.get(Kind::Node, holder)) {
+            return say(text::protections::files_elsewhere, name_of(claim), holder);
+        }
         if (!claim.at("spec.accessModes").contains("ReadWriteOncePod")) {
             continue;
         }

@@ -1,5 +1,6 @@
 #include "kube32/api/formats/homes.hpp"
 
+#include "kube32/api/formats/needs.hpp"
 #include "kube32/api/formats/policies.hpp"
 #include "kube32/generated/names.hpp"
 
@@ -25,6 +26,15 @@ bool is_away(const Value &pod) {
 
 bool returns_home(const Value &pod) {
     return is_away(pod) && annotation(pod, names::ann_away) == away_displaced && !moves_by_itself(pod);
+}
+
+bool can_only_return(const Cluster &cluster, const Value &pod) {
+    const Value &selector = pod.at("spec.nodeSelector");
+    bool has_other_node = !selector;
+    for (const Value &node : cluster.list(Kind::Node)) {
+        has_other_node |= name_of(node) != node_of(pod) && has_labels(labels_of(node), selector);
+    }
+    return !has_other_node || annotation(pod, names::ann_pinned_to) == node_of(pod) || volume_claims(pod);
 }
 
 } // namespace kube32::api

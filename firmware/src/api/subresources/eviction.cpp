@@ -50,8 +50,9 @@ bool can_start_elsewhere(const Call &call, const Value &pod, const Value &node, 
 }
 
 // 409 if no other node would start the pod, and its worker was stopped: it returns with the worker.
-Failure check_evicted_owner(const Call &call, const Value &pod, const Value &node, std::string_view why) {
-    return (controller_of(pod) && !is_rules_pod(pod)) || !is_leaving(call, node)
+Failure check_evicted_owner(const Call &call, const Value &pod, const Value &node, std::string_view why,
+                            bool is_tied = false) {
+    return (!is_tied && controller_of(pod) && !is_rules_pod(pod)) || !is_leaving(call, node)
                ? Failure()
                : about_pod(call, 409, say(text::answers::stays_with_node, call.name, why, node_of(pod)));
 }
@@ -175,7 +176,8 @@ Failure Evictor::evict(Call &call, NodeQueries &queries, const DeleteOptions &op
     if (why.empty()) {
         return migrate(call, queries, pod, node);
     }
-    K32_TRY(check_disruption(call, pod, node, why, moves));
+    K32_TRY(check_evicted_owner(call, pod, node, why, can_only_return(cluster, pod)));
+    K32_TRY(check_disruption(call, pod, why, moves));
     if (moves && !never_moves(pod)) {
         call.warnings.push(say(text::answers::evicted_without_state, call.name, why));
     }
@@ -200,7 +202,8 @@ Failure Evictor::migrate(Call &call, NodeQueries &queries, const Value &pod, con
     }
     Value server_annotations;
     if (!obstacle.empty()) {
-        K32_TRY(check_disruption(call, pod, node, obstacle, true));
+        K32_TRY(check_evicted_owner(call, pod, node, obstacle));
+        K32_TRY(check_disruption(call, pod, obstacle, true));
         server_annotations.set(names::ann_may_wait, "true");
         if (is_true(node, "Ready")) { // else there may be no state left to save
             call.warnings.push(say(text::answers::evicted_to_wait, call.name, obstacle));
@@ -220,9 +223,7 @@ Failure Evictor::migrate(Call &call, NodeQueries &queries, const Value &pod, con
     return writes::create(creation, checkpoint, server_annotations);
 }
 
-Failure Evictor::check_disruption(Call &call, const Value &pod, const Value &node, std::string_view why,
-                                  bool moves) {
-    K32_TRY(check_evicted_owner(call, pod, node, why));
+Failure Evictor::check_disruption(Call &call, const Value &pod, std::string_view why, bool moves) {
     const std::string refusal = budget_refusal(call.cluster, pod);
     if (refusal.empty()) {
         return {};

@@ -5,6 +5,7 @@ from kube32.api.status import forbidden_because
 from kube32.contract import ABI, NAMES, Limits, Resource, resource_of, text
 from kube32.model.objects import (
     Obj,
+    annotation,
     containers,
     controller_of,
     is_finished,
@@ -78,6 +79,8 @@ def _by_claims(store: Store, pod: Obj) -> str:
     namespace = namespace_of(pod)
     for name in _claims_of(pod):
         claim = _stored(store, "PersistentVolumeClaim", namespace, name)
+        if holder := _other_holder(store, pod, claim):
+            return text.protections.files_elsewhere(claim=name, node=holder)
         if "ReadWriteOncePod" not in (spec_of(claim).get("accessModes") or ()):
             continue
         for entry in store.scan(resource_of("Pod").object_key(namespace, ""))[0]:
@@ -85,6 +88,15 @@ def _by_claims(store: Store, pod: Obj) -> str:
             if name in _claims_of(other) and not is_finished(other) and name_of(other) != name_of(pod):
                 return text.protections.single_pod(pod=name_of(other))
     return ""
+
+
+def _other_holder(store: Store, pod: Obj, claim: Obj) -> str:
+    """The node that has the PVC's files if the pod names another one, or "". A DaemonSet has files on each node."""
+    holder = annotation(claim, NAMES.ann_selected_node) or ""
+    allowed = ("", holder, annotation(claim, NAMES.ann_without_files_on))
+    if node_of(pod) in allowed or (controller_of(pod) or {}).get("kind") == "DaemonSet":
+        return ""
+    return holder if _stored(store, "Node", "", holder) else ""
 
 
 def _claims_of(pod: Obj) -> list[str]:

@@ -47,6 +47,7 @@ from kube32.model.objects import (
     uid_of,
 )
 from kube32.model.rule_sets import is_rules_pod
+from kube32.model.workloads import can_only_return
 
 _KIND, _VERSION = "Eviction", "policy/v1"
 _NAME_CHARS = 50
@@ -113,7 +114,7 @@ def _evict(call: Call, options: Options, obstacle: str, missing: list[str], *, m
         _send_away(call, pod, obstacle, dry_run=options.dry_run)
         return
     cause = ", ".join(stays)
-    _check_owner(call, pod, cause)
+    _check_owner(call, pod, cause, is_tied=can_only_return(pod, _all(call, resource_of("Node"))))
     _check_budgets(call, pod, cause if moves else "")
     if moves and annotation(pod, NAMES.ann_migration) != NEVER:
         call.warnings.append(text.answers.evicted_without_state(pod=name_of(pod), cause=cause))
@@ -255,9 +256,9 @@ def _move(call: Call, pod: Obj, *, waits: bool) -> None:
 # --- pods that are deleted ---
 
 
-def _check_owner(call: Call, pod: Obj, cause: str) -> None:
+def _check_owner(call: Call, pod: Obj, cause: str, *, is_tied: bool = False) -> None:
     """Raises ApiFailure 409 if no other node would start the pod, and its worker was stopped: it returns with it."""
-    if (controller_of(pod) is None or is_rules_pod(pod)) and _is_leaving(call, pod):
+    if (is_tied or controller_of(pod) is None or is_rules_pod(pod)) and _is_leaving(call, pod):
         why = text.answers.stays_with_node(pod=name_of(pod), cause=cause, node=node_of(pod))
         raise ApiFailure(409, why, details=object_details(call.resource, name_of(pod)))
 

@@ -7,4 +7,5 @@ host_ip: "a host port listens on the node's own address, and cannot be limited t
 mountable_secrets: "a pod can mount every Secret of its namespace; remove the annotation kubernetes.io/enforce-mountable-secrets from the ServiceAccount, and use separate namespaces"
 pod_security: "the label pod-security.kubernetes.io/enforce of its namespace forbids the capability {capability}; remove the capability, or set the label to privileged"
 single_pod: "a PVC that it mounts has the access mode ReadWriteOncePod, and pod {pod} already uses it"
+files_elsewhere: "the files of PVC {claim} are on node {node}; name that node, or copy them with kube32-cli deploy --node"
 node_selector: "node {node} does not match its nodeSelector; remove nodeName or nodeSelector, or label the node"

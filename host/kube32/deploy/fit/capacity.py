@@ -123,7 +123,7 @@ def _fit(plan: Plan, budgets: dict[str, Obj]) -> None:
         in_place = [_in_place(start, change.homes[0]) for start in new]
         if not certain_problem(others + in_place):
             for obj in (change.manifest, change.after):
-                manifests.avoid_rolling_update(obj, is_node_small=True)
+                manifests.avoid_rolling_update(obj, must_stop_first=True)
             starts = [start for start in starts if start not in new] + in_place
     if cause := certain_problem(starts):
         raise _error(plan, cause)

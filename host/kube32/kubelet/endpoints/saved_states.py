@@ -1,4 +1,4 @@
-"""GET and PUT /savedStates, with which backups and kube32-cli deploy copy the saved state of workloads."""
+"""The endpoint /savedStates, through which the saved state of workloads is copied and deleted."""
 
 import asyncio
 
@@ -9,6 +9,7 @@ from kube32.kubelet.endpoints.answers import Refusal, bad_request, json_answer
 from kube32.kubelet.endpoints.proxy import read_body
 from kube32.kubelet.state.saved_states import SavedStates
 from kube32.model import state_records
+from kube32.model.workloads import Workload
 
 
 async def answer_states(
@@ -18,6 +19,11 @@ async def answer_states(
     if request.method == "GET":
         body = state_records.join(await asyncio.to_thread(states.records))
         return web.Response(body=body, content_type="application/octet-stream")
+    if request.method == "DELETE":
+        if not (path := request.query.get("workload")):
+            raise bad_request(text.devices.state_invalid())
+        await asyncio.to_thread(states.delete, Workload(path))
+        return json_answer({})
     try:
         record = state_records.parse(await read_body(request, state_records.RECORD_BYTES, limits))
     except Refusal:

@@ -78,6 +78,8 @@ class Starter:
         nothing behind then.
         """
         context, node, pod, container = self._context, self._node, self._context.pod, self._container()
+        if node.saved_states and (wait_s := node.saved_states.retry_wait_s(pod)):
+            await asyncio.sleep(wait_s)
         module = await node.images.load(pod, container)
         self.digest = module.digest
         if self._init and module.kind == "request":
@@ -138,7 +140,9 @@ class Starter:
             outputs=set() if holds_outputs else context.outputs.setdefault(str(container.get("name")), set()),
         )
         if (states := node.saved_states) is not None:
-            services.save_state = lambda value: states.save(context.pod, value)
+            services.save_state = lambda value: states.save(
+                context.pod, value, is_stopping=services.is_stopping
+            )
             services.load_state = lambda: states.load(context.pod)
         if node.hardware and node.hardware.real_limits:
             has_limit = "memory" in ((container.get("resources") or {}).get("limits") or {})

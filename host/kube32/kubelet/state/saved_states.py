@@ -12,6 +12,7 @@ import threading
 import time
 from collections.abc import Callable, Iterable
 from contextlib import suppress
+from dataclasses import replace
 from pathlib import Path
 
 from kube32.client.api import ApiClient, ApiError
@@ -22,13 +23,11 @@ from kube32.formats.text_files import read_bounded
 from kube32.model import state_records
 from kube32.model.objects import Obj
 from kube32.model.state_records import MAX_GENERATION, VALUE_BYTES, StateRecord
-from kube32.model.workloads import KINDS, NO_UID, Workload, workload_of
+from kube32.model.workloads import KINDS, Workload, workload_of
 from kube32.system.disk import sync_directory, write_atomic
 
 _LOG = logging.getLogger(__name__)
 _ERRORS = ABI.errors
-# The scheduler does not place the pods of Devices and DaemonSets freely.
-_SCHEDULED = ("pods", "deployments", "jobs")
 
 
 class SavedStates:
@@ -44,13 +43,15 @@ class SavedStates:
         # When a workload's write budget is full again, and since when a workload has been gone.
         self._budget_full_at: dict[str, float] = {}
         self._missing_since: dict[Workload, float] = {}
+        # By when a workload's pod has repeated a save that the write limit refused.
+        self._retried_by: dict[Workload, float] = {}
 
     def listing(self) -> list[str]:
-        """The entries of the Node's volumesInUse."""
+        """The entries of the Node's volumesInUse. The state of a DaemonSet never leaves its node."""
         return sorted(
             f"{NAMES.saved_state_prefix}{workload.path}/{generation}"
             for workload, generation in self._generations.copy().items()
-            if workload.path.split("/")[1] in _SCHEDULED and not self._is_orphan(workload)
+            if workload.path.split("/")[1] != "daemonsets"
         )
 
     def load(self, pod: Obj) -> bytes | int:
@@ -61,15 +62,21 @@ class SavedStates:
             return _ERRORS["K32_ERR_IO"]
         return _ERRORS["K32_ERR_NOENT"] if record is None else record.value
 
-    def save(self, pod: Obj, value: bytes) -> int:
+    def save(self, pod: Obj, value: bytes, *, is_stopping: bool = False) -> int:
         """Returns 0 once the value is durable, or an error of the pod ABI."""
         workload = workload_of(pod)
         with self._lock:
+            self._retried_by.pop(workload, None)
             if self.load(pod) == value:
                 return 0
-            if not self._take_budget(workload, len(value)):
+            if wait_s := self._take_budget(workload, len(value), is_stopping=is_stopping):
+                self._retried_by[workload] = time.monotonic() + wait_s + self._limits.state_retry_ms / 1000
                 return _ERRORS["K32_ERR_AGAIN"]
             return self._write(StateRecord(workload, self._generations.get(workload, 0), value))
+
+    def retry_wait_s(self, pod: Obj) -> float:
+        """How long a new pod must wait, so that it loads the value which an old pod has yet to write."""
+        return max(self._retried_by.get(workload_of(pod), -math.inf) - time.monotonic(), 0)
 
     def section(self, pod: Obj) -> bytes | None:
         """The STATE section of the pod's snapshot, or None if it has no state. Raises OSError."""
@@ -97,66 +104,72 @@ class SavedStates:
                     raise OSError(text.statuses.state_unstored(limit=self._limits.node_saved_states))
 
     def records(self) -> list[StateRecord]:
-        """The state of all existing workloads."""
+        """The state of all workloads, including the deleted ones."""
         with self._lock:
-            return [record for record in self._read_all() if not self._is_orphan(record.workload)]
+            return list(self._read_all())
 
     def put(self, record: StateRecord) -> int:
         """Stores a record from another node or a backup. Returns 0, or an error of the pod ABI."""
         with self._lock:
             return self._write(record)
 
+    def delete(self, workload: Workload) -> None:
+        """Deletes the workload's state, if it has any. Raises OSError."""
+        with self._lock:
+            self._remove(workload)
+
     async def collect(self, client: ApiClient, pods: Callable[[], Iterable[Obj]]) -> None:
         """Deletes the state of workloads that have not existed for a while. `pods` returns those of this node."""
-        listed = self.listing()
+
+        def is_here(workload: Workload) -> bool:
+            return workload in map(workload_of, pods())
+
         for workload in self._generations.copy():
-            here = {workload_of(pod) for pod in pods()}
-            # A pod without an owner is redeployed by deleting it and creating it again.
-            kept_ms = (
-                self._limits.state_collect_ms if workload.uid == NO_UID else self._limits.state_orphan_ms
-            )
-            is_due = time.monotonic() - self._missing_since.get(workload, math.inf) >= kept_ms / 1000
-            if workload not in here and self._is_orphan(workload) and not is_due:
+            missing_s = time.monotonic() - self._missing_since.get(workload, math.inf)
+            is_due = missing_s >= self._limits.state_orphan_ms / 1000
+            if workload in self._missing_since and not is_due and not is_here(workload):
                 continue
-            is_replaced = any(other.path == workload.path for other in here)
-            is_gone = workload not in here and (is_replaced or await _is_deleted(client, workload))
-            if not is_gone or workload in {workload_of(pod) for pod in pods()}:
+            is_gone = not is_here(workload) and await _is_deleted(client, workload)
+            if not is_gone or is_here(workload):
                 self._missing_since.pop(workload, None)
             elif is_due:
-                await asyncio.to_thread(self._remove_locked, workload)
+                with suppress(OSError):
+                    await asyncio.to_thread(self.delete, workload)
             elif workload in self._generations:
                 self._missing_since.setdefault(workload, time.monotonic())
-        if self.listing() != listed:
-            self.on_listing()
-
-    def _is_orphan(self, workload: Workload) -> bool:
-        """Whether the workload is deleted, so that only a restored backup can claim its state."""
-        return workload.uid != NO_UID and workload in self._missing_since
 
     def _remove_orphan(self) -> bool:
-        """Frees space for another workload. False if there is no orphan."""
-        orphan = next(filter(self._is_orphan, self._missing_since.copy()), None)
+        """Frees space for another workload. False if no state belongs to a deleted workload."""
+        orphan = next(iter(self._missing_since.copy()), None)
         if orphan is not None:
-            self._remove(orphan)
+            with suppress(OSError):
+                self._remove(orphan)
         return orphan is not None
 
-    def _take_budget(self, workload: Workload, length: int) -> bool:
-        now, rate = time.monotonic(), self._limits.state_bytes_per_s
+    def _take_budget(self, workload: Workload, length: int, *, is_stopping: bool) -> float:
+        """Returns 0 if the write is allowed, and otherwise the seconds until it will be."""
+        limits, now = self._limits, time.monotonic()
         self._budget_full_at = {path: at for path, at in self._budget_full_at.items() if at > now}
-        full_at = (
-            self._budget_full_at.get(workload.path, now) + (length + self._limits.state_overhead_bytes) / rate
-        )
-        if full_at - now > self._limits.state_burst_bytes / rate:
-            return False
+        cost_s = (length + limits.state_overhead_bytes) / limits.state_bytes_per_s
+        full_at = self._budget_full_at.get(workload.path, now) + cost_s
+        allowed_bytes = limits.state_burst_bytes + (limits.state_stop_bytes if is_stopping else 0)
+        wait_s = full_at - now - allowed_bytes / limits.state_bytes_per_s
+        if wait_s > 0:
+            return wait_s
         self._budget_full_at[workload.path] = full_at
-        return True
+        return 0
 
     def _file(self, workload: Workload) -> Path:
         return self._folder / state_records.file_name(workload)
 
     def _read(self, workload: Workload) -> StateRecord | None:
+        """A recreated Device gets the value of the deleted one, but its outputs start as in any new Device."""
         record = _parse(self._file(workload))
-        return record if record is not None and record.workload == workload else None
+        if record is None or record.workload != workload:
+            return None
+        if record.workload.uid != workload.uid and workload.path.split("/")[1] == "devices":
+            return replace(record, value=state_records.without_levels(record.value))
+        return record
 
     def _read_all(self) -> Iterable[StateRecord]:
         for file in self._folder.glob("*"):
@@ -166,9 +179,8 @@ class SavedStates:
 
     def _write(self, record: StateRecord) -> int:
         workload = record.workload
-        others = {w: generation for w, generation in self._generations.items() if w.path != workload.path}
-        for replaced in self._generations.keys() - others.keys():
-            self._missing_since.pop(replaced, None)
+        others = {other: generation for other, generation in self._generations.items() if other != workload}
+        self._missing_since.pop(workload, None)
         if len(others) >= self._limits.node_saved_states:
             return self._write(record) if self._remove_orphan() else _ERRORS["K32_ERR_NOSPC"]
         try:
@@ -186,16 +198,12 @@ class SavedStates:
             self.on_listing()
         return 0
 
-    def _remove_locked(self, workload: Workload) -> None:
-        with self._lock:
-            self._remove(workload)
-
     def _remove(self, workload: Workload) -> None:
         self._missing_since.pop(workload, None)
-        if workload not in self._generations:
-            return  # a new workload of the same name has overwritten it
-        with suppress(OSError):
+        self._retried_by.pop(workload, None)
+        if workload in self._generations:
             self._file(workload).unlink(missing_ok=True)
+            sync_directory(self._folder)
             del self._generations[workload]
             self.on_listing()
 

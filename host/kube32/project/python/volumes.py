@@ -69,7 +69,7 @@ def keep_versions_apart(obj: Obj, program: Program, stored: Obj) -> None:
         and python_programs.image_holder(stored | {"kind": obj["kind"]}).get("image")
         != python_programs.image()
     ):
-        manifests.avoid_rolling_update(obj, is_node_small=True)
+        manifests.avoid_rolling_update(obj, must_stop_first=True)
 
 
 def warnings(obj: Obj, program: Program, folder: Path, errors: Errors) -> list[Finding]:

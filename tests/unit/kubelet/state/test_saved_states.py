@@ -11,7 +11,7 @@ from kube32.formats.k32s.own_sections import pack
 from kube32.kubelet.state import saved_states
 from kube32.kubelet.state.saved_states import SavedStates
 
-NOENT, NOSPC = ABI.errors["K32_ERR_NOENT"], ABI.errors["K32_ERR_NOSPC"]
+NOENT, NOSPC, AGAIN = (ABI.errors[f"K32_ERR_{name}"] for name in ("NOENT", "NOSPC", "AGAIN"))
 
 
 def pod(name, namespace="default", /, **owner):
@@ -37,7 +37,6 @@ class Api:
     [
         pod("app"),
         pod("p", "elsewhere", uid="u1"),
-        pod("p", uid="u2"),
         pod("p", kind="Job"),
         pod("p", controller=False),
         pod("p", name="app u1 0\n"),
@@ -48,6 +47,31 @@ def test_no_other_workload_reads_the_value(tmp_path, other):
     assert store(tmp_path).save(pod("first", uid="u1"), b"a\nb") == 0
     assert store(tmp_path).load(pod("second", uid="u1")) == b"a\nb"
     assert store(tmp_path).load(other) == NOENT
+
+
+@pytest.mark.parametrize("kind", ["Deployment", "DaemonSet", "Job", "Device"])
+def test_a_recreated_workload_reads_the_value(tmp_path, kind):
+    store(tmp_path).save(pod("first", kind=kind), b"25")
+    assert store(tmp_path).load(pod("second", kind=kind, uid="u2")) == b"25"
+
+
+@pytest.mark.parametrize("levels", [b"\0out\1", b"\0outKEY1\1", b"\0outKEY1\n\0outKEY2\1\0out\1"])
+@pytest.mark.parametrize("own", [b"", b'{"a":1}\0out:features{"target_c":21}'])
+def test_a_recreated_device_does_not_read_the_levels_of_its_outputs(tmp_path, own, levels):
+    states, old, new = store(tmp_path), pod("p", kind="Device"), pod("p", kind="Device", uid="u2")
+    states.save(old, own + levels)
+    assert (states.load(old), states.load(new)) == (own + levels, own)
+    assert states.save(new, own + levels) == 0 and states.load(new) == own + levels
+
+
+def test_a_stopping_pod_may_exceed_the_write_limit_only_by_a_reserve(tmp_path):
+    states, values = store(tmp_path, state_bytes_per_s=1), (bytes([n]) * 1024 for n in range(99))
+    while states.save(pod("a"), next(values)) == 0:
+        assert states.retry_wait_s(pod("a")) == 0
+    assert states.retry_wait_s(pod("a")) > LIMITS.state_retry_ms / 1000 and states.retry_wait_s(pod("b")) == 0
+    assert [states.save(pod("a"), next(values), is_stopping=True) for _ in range(3)] == [0, 0, 0]
+    assert states.retry_wait_s(pod("a")) == 0
+    assert [states.save(pod("a"), next(values), is_stopping=True) for _ in range(2)][-1] == AGAIN
 
 
 def test_a_full_node_refuses_only_new_workloads(tmp_path):
@@ -92,11 +116,8 @@ async def test_only_the_state_of_deleted_workloads_is_collected(tmp_path, monkey
     await states.collect(Api(ConnectionError()), lambda: [running])
     assert len(states.listing()) == 3
     await states.collect(Api(), lambda: [running])
-    assert states.listing() == [
-        "kube32.io/state/default/pods/bare/0",
-        "kube32.io/state/default/pods/running/0",
-    ]
-    later = saved_states.time.monotonic() + LIMITS.state_collect_ms / 1000
+    assert len(states.listing()) == 3, "a new workload of the same name may need them on another node"
+    later = saved_states.time.monotonic() + LIMITS.state_orphan_ms / 1000
     monkeypatch.setattr(saved_states, "time", SimpleNamespace(monotonic=lambda: later))
     await states.collect(Api(), lambda: [running])
     assert states.listing() == ["kube32.io/state/default/pods/running/0"]
@@ -107,7 +128,6 @@ async def test_an_orphan_outlasts_a_wrong_restore_but_not_a_day(tmp_path, monkey
     states, meter = store(tmp_path), pod("owned", uid="u1")
     states.save(meter, b"777")
     await states.collect(Api(), list)
-    assert (states.listing(), states.records()) == ([], [])
     await states.collect(Api(), lambda: [meter])
     assert (states.load(meter), len(states.listing())) == (b"777", 1)
 

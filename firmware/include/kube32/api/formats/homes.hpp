@@ -16,5 +16,7 @@ std::string_view home_of(const Cluster &cluster, const Value &pod);
 bool is_away(const Value &pod);
 // Whether a program's pod is away, and the cluster will bring it back.
 bool returns_home(const Value &pod);
+// Whether the pod's template, its PVCs or its nodeSelector allow a replacement only on the pod's own node.
+bool can_only_return(const Cluster &cluster, const Value &pod);
 
 } // namespace kube32::api

@@ -24,8 +24,7 @@ class Evictor final : public Component {
 
   private:
     Failure migrate(Call &call, NodeQueries &queries, const Value &pod, const Value &node);
-    Failure check_disruption(Call &call, const Value &pod, const Value &node, std::string_view why,
-                             bool moves);
+    Failure check_disruption(Call &call, const Value &pod, std::string_view why, bool moves);
     void note_refusal(const Call &call, const Value &pod);
     Failure check_meant(Call &call, const Value &pod);
 
