@@ -199,9 +199,6 @@ int32_t FileTable::write(uint32_t descriptor, Bytes data, uint32_t now_ms) {
         file->file->end_rewrite();
     }
     const uint32_t start = file->flags & K32_FS_O_APPEND ? file->file->size() : file->position;
-    if (start + uint64_t(data.size()) > largest) {
-        return K32_ERR_NOSPC;
-    }
     const int32_t count = data.empty() ? 0 : file->file->write(start, data);
     file->position = count > 0 ? start + uint32_t(count) : file->position;
     return count;

@@ -41,6 +41,9 @@ class MemoryVolume::Opened final : public File {
         const size_t size = std::max<size_t>(content->size(), at + data.size());
         const size_t more = size - content->size();
         has_failed_ = true;
+        if (at + uint64_t(data.size()) > INT32_MAX) {
+            return abi::K32_ERR_NOSPC;
+        }
         if (more != 0 && (volume_.bytes() + more > volume_.most_bytes_ || !volume_.fits_snapshot(more))) {
             return abi::K32_ERR_NOSPC;
         }

@@ -47,11 +47,11 @@ class OpenFile:
             self.replaced = None
         size = os.fstat(self.fd).st_size
         start = size if self.flags & _APPEND else self.position
-        if start + len(data) > LARGEST:
-            raise OSError(errno.ENOSPC, self.path)
         if not len(data):
             return 0
         self.has_failed = True
+        if start + len(data) > LARGEST:
+            raise OSError(errno.ENOSPC, self.path)
         self._write_all(data, start, size)
         self.has_failed = False
         self.position = start + len(data)

@@ -20,6 +20,7 @@ class File {
     // The number of bytes; 0 at the end.
     virtual int32_t read(uint32_t at, MutableBytes into) = 0;
     // Writes everything, or nothing and gives an error. What lies between the end and `at` becomes zeros.
+    // A file has no space beyond INT32_MAX bytes.
     virtual int32_t write(uint32_t at, Bytes data) = 0;
     // Begins a rewrite: the old content returns if the file is closed after a write that found no space.
     virtual int32_t truncate() = 0;

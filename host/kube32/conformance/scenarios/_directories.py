@@ -169,6 +169,14 @@ async def empty_dir(s: Session) -> None:
         ((_SPACE, "/other/none", _BYTES), 0, struct.pack("<QQ", 100, 11)),
     )
     s.expect("the old file", await pod.file("/other/renamed"), b"o" * 89)
+    await pod.expect(
+        "a rewrite beyond the largest file",
+        ((_OPEN, "/other/renamed", _REWRITE), 0),
+        (("k32_fs_seek", 0, 2**31 - 1, 0), 2**31 - 1),
+        ((_WRITE, 0, "new"), Errors.NOSPC),
+        *_closed(0),
+    )
+    s.expect("the file after it", await pod.file("/other/renamed"), b"o" * 89)
     await pod.expect("failed saves", *_failed_save_rows("/other/new", 11))
     event = await containers.event(s, "agent", "VolumeNearlyFull", "/other")
     s.expect("the Event's count", event.get("count", 1), 1)
