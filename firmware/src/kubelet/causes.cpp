@@ -18,6 +18,8 @@ std::string_view reported_name(ErrorCause cause) {
         return text::causes::input_missing.text;
     case ErrorCause::not_running:
         return text::causes::not_running.text;
+    case ErrorCause::outbound_call:
+        return text::causes::outbound_call.text;
     case ErrorCause::no_listener:
         return text::causes::no_listener.text;
     case ErrorCause::state_too_large:

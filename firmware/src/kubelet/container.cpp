@@ -6,6 +6,7 @@
 #include "settings.hpp"
 #include "words.hpp"
 
+#include "kube32/base/node_log.hpp"
 #include "kube32/formats/sha256.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/names.hpp"
@@ -295,6 +296,13 @@ void Container::refresh() {
 }
 
 // --- moves
+
+void Container::report_ended_call() {
+    if (run_ && run_->take_ended_call()) {
+        pod_.tell(part(), events::CallEnded);
+        node_log::print(words(text::statuses::call_ended, pod_.space() + "/" + pod_.name()));
+    }
+}
 
 std::vector<std::string> Container::pack(bool &is_only_too_large) {
     is_only_too_large = false;

@@ -54,6 +54,8 @@ class Container final : public Patient {
     // Readiness may differ after a freeze or a thaw.
     void refresh();
     bool date_start() { return record_.date_start(); }
+    // Records an Event and a line of the node's log if a freeze has ended an outbound call.
+    void report_ended_call();
     // Puts beside the frozen run's state what goes with it. Returns what keeps it from moving, and
     // whether that is only the size of its volumes.
     std::vector<std::string> pack(bool &is_only_too_large);

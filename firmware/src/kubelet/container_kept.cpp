@@ -31,6 +31,7 @@ constexpr uint32_t room_look_ms = 500;
 
 async::Task<std::string> Container::keep() {
     const std::string why = co_await save();
+    report_ended_call();
     if (!why.empty()) {
         if (const Error error = platform::keep_file(reason_file(), as_bytes(why))) {
             node_log::print(error.text()); // the next life says less then
@@ -52,14 +53,15 @@ async::Task<std::string> Container::save() {
     const std::shared_ptr<Run> run = run_;
     if (pod_.claim() != nullptr) { // without k32_init it would find unconfigured pins and an empty screen
         if (run->announce_stop()) {
-            co_await run->freeze(Run::move, limits::pod_freeze_timeout_ms);
+            co_await run->freeze(Run::move, limits::pod_freeze_timeout_ms, Run::Urgency::forced);
         }
         co_return words(text::hardware::not_saved);
     }
     if (is_listed(pod_, node_.restarted_pods)) {
         co_return words(text::fit::restarted);
     }
-    const bool is_frozen = co_await run->freeze(Run::move, limits::pod_freeze_timeout_ms, true);
+    const bool is_frozen =
+        co_await run->freeze(Run::move, limits::pod_freeze_timeout_ms, Run::Urgency::last_chance);
     if (!is_frozen) {
         co_return run->why_not_frozen(limits::pod_freeze_timeout_ms);
     }

@@ -102,6 +102,11 @@ async::Task<bool> send(async::Loop &loop, net::Exchange &exchange, std::span<con
     co_return ended;
 }
 
+// A pod that is already held still gives its snapshot, which may be the only copy of its state.
+bool opts_out(const PodWorker &pod) {
+    return !pod.hold && pod.pod()->annotation(names::ann_migration) == "Never";
+}
+
 } // namespace
 
 async::Task<void> Endpoints::refuse_held(net::Exchange &exchange, PodPtr pod, std::string checkpoint) {
@@ -173,7 +178,11 @@ async::Task<void> Endpoints::checkpoint(Request request) {
             co_return;
         }
     }
-    if (!name.empty() && container.is_on_disk() && pod->containers().size() == 1) {
+    std::vector<std::string> blockers;
+    if (opts_out(*pod)) {
+        blockers.emplace_back(text::blockers::migration_never.text);
+    }
+    if (blockers.empty() && !name.empty() && container.is_on_disk() && pod->containers().size() == 1) {
         co_await send_from_disk(request.exchange, found, hold);
         co_return;
     }
@@ -182,10 +191,9 @@ async::Task<void> Endpoints::checkpoint(Request request) {
         co_return;
     }
     const std::shared_ptr<Run> run = container.kept_run(); // the pod may end while it is frozen or sent
-    std::vector<std::string> blockers;
     ErrorCause cause = ErrorCause::none;
     if (run == nullptr || !run->has_begun() || run->has_ended() || run->is_starting()) {
-        cause = ErrorCause::not_running;
+        cause = blockers.empty() ? ErrorCause::not_running : ErrorCause::none;
         blockers.push_back(words(text::blockers::not_running, container.name()));
     } else if (!run->entry_point().empty()) {
         blockers.push_back(words(text::blockers::entry_point, run->entry_point()));
@@ -193,11 +201,15 @@ async::Task<void> Endpoints::checkpoint(Request request) {
     const Run::Holder holder = stays ? Run::move : Run::save;
     const bool held_before = run != nullptr && run->holds(holder);
     if (blockers.empty()) {
-        const bool is_frozen = co_await run->freeze(holder, *timeout_ms);
+        const bool is_forced = node_.is_leaving || is_true(net::parameter(request.query, "force"));
+        const bool is_frozen = co_await run->freeze(holder, *timeout_ms,
+                                                    is_forced ? Run::Urgency::forced : Run::Urgency::patient);
+        container.report_ended_call();
         if (!is_frozen) {
             const std::string why = run->why_not_frozen(*timeout_ms);
             blockers.push_back(why);
-            co_await refuse(request.exchange, "Timeout", why, blockers);
+            co_await refuse(request.exchange, "Timeout", why, blockers, std::string(),
+                            run->was_held_by_call() ? ErrorCause::outbound_call : ErrorCause::none);
             co_return;
         }
         bool is_only_too_large = false;
@@ -259,6 +271,9 @@ async::Task<void> Endpoints::blockers(Request request) {
     json.begin_object();
     json.name("blockers");
     json.begin_array();
+    if (opts_out(*pod)) {
+        json.string(text::blockers::migration_never.text);
+    }
     Run *run = container.run();
     if (run == nullptr || !run->has_begun() || run->has_ended()) {
         if (!container.is_on_disk()) {

@@ -220,7 +220,10 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
     }
     void describe(hardware::NodeStatus &status) const { describe_node(node_, registry_, status); }
 
-    async::Task<void> leave() { return departure_.run(); }
+    async::Task<void> leave() {
+        node_.is_leaving = true;
+        return departure_.run();
+    }
     async::Task<std::string> keep() { return roster_.keep(); }
     async::Task<void> hand_in();
     async::Task<void> stop() {

@@ -36,6 +36,7 @@ struct Node {
     SocketPool *sockets = nullptr;
     uint32_t max_pods = 0;
     bool is_safe_boot = false;
+    bool is_leaving = false; // it drains itself before it stops
     Throttle starts = {};
     std::string restarted_pods = {}; // which an OTA update does not save; see saving_space.hpp
 };

@@ -560,7 +560,8 @@ bool PodWorker::goes_on_elsewhere() const {
 
 async::Task<bool> PodWorker::hand_in() {
     const std::shared_ptr<Run> kept = containers_.front()->kept_run();
-    const bool is_frozen = co_await kept->freeze(Run::move, limits::pod_freeze_timeout_ms, true);
+    const bool is_frozen =
+        co_await kept->freeze(Run::move, limits::pod_freeze_timeout_ms, Run::Urgency::last_chance);
     if (!is_frozen) {
         co_return true;
     }

@@ -189,7 +189,7 @@ Trap Run::poll() {
 
 void Run::hold(Holder holder) {
     holders_ = uint8_t(holders_ | holder);
-    if (RequestPort *port = request_port()) {
+    if (RequestPort *port = request_port(); port != nullptr && is_closing()) {
         port->refuse_waiting(Refused::frozen);
     }
     if (running_.empty() && !owes_response() && !owes_stop_call() && has_begun() && !ended_ &&
@@ -233,6 +233,7 @@ bool Run::thaw(Holder holder) {
     holders_ = uint8_t(holders_ & ~holder);
     if (holders_ == 0) {
         awaited_since_ms_ = 0;
+        ignores_calls_ = false;
         leave_freeze();
         if (holder == start) {
             tick_in(0);
@@ -242,7 +243,18 @@ bool Run::thaw(Holder holder) {
     return true;
 }
 
-async::Task<bool> Run::freeze(Holder holder, uint64_t timeout_ms, bool is_last_chance) {
+// It looks again now and then, because a wait for the rest of a socket's reply expires without an event.
+async::Task<void> Run::wait_for_freeze(Holder holder, uint64_t timeout_ms) {
+    const uint64_t until_ms = loop_.now_ms() + timeout_ms;
+    hold(holder);
+    while (!is_frozen() && !ended_ && loop_.now_ms() < until_ms) {
+        const uint64_t left_ms = time_between(loop_.now_ms(), until_ms);
+        co_await async::wait_for(loop_, rest_, std::min<uint64_t>(left_ms, limits::pod_freeze_look_ms));
+        hold(holder);
+    }
+}
+
+async::Task<bool> Run::freeze(Holder holder, uint64_t timeout_ms, Urgency urgency) {
     if constexpr (wasm::native::is_available) {
         native_code::pause();
     }
@@ -251,19 +263,34 @@ async::Task<bool> Run::freeze(Holder holder, uint64_t timeout_ms, bool is_last_c
     const uint64_t now = loop_.now_ms();
     const uint64_t recent_ms = limits::pod_save_request_ms;
     awaited_since_ms_ = holder == save ? now - std::min(now, recent_ms) : 0;
-    hold(holder);
-    if (owes_response()) {
-        co_await async::wait_for(loop_, rest_, holder == save ? std::min(timeout_ms, recent_ms) : timeout_ms);
-        awaited_since_ms_ = UINT64_MAX;
-        hold(holder);
+    if (has_socket_request()) {
+        co_await wait_for_freeze(holder, holder == save ? std::min(timeout_ms, recent_ms) : timeout_ms);
     }
-    if (!is_frozen()) {
-        co_await async::wait_for(loop_, rest_, timeout_ms);
+    // A migration also waits for the requests that the pod accepts during a slow outbound call.
+    awaited_since_ms_ = holder == save ? UINT64_MAX : loop_.now_ms() + 1;
+    co_await wait_for_freeze(holder, timeout_ms);
+    const bool is_forced = urgency != Urgency::patient;
+    const bool is_last_chance = urgency == Urgency::last_chance;
+    const bool is_streaming = served_ && served_->status != 0;
+    const bool is_calling = owes_response();
+    if (!is_frozen() && (is_forced || is_streaming || !is_calling)) {
+        bool may_return = is_last_chance && is_sleeping_;
+        if (holder == move) {
+            may_return = end_streams() || may_return;
+        }
+        if (is_forced && is_calling) {
+            if (holder == move && awaits_call()) {
+                end_calls();
+            }
+            ignores_calls_ = may_return = true;
+            awaited_since_ms_ = UINT64_MAX;
+        }
+        if (may_return) {
+            co_await wait_for_freeze(holder,
+                                     is_last_chance ? limits::pod_call_timeout_ms - timeout_ms : timeout_ms);
+        }
     }
-    if (!is_frozen() && holder == move && (end_streams() || (is_last_chance && is_sleeping_))) {
-        co_await async::wait_for(loop_, rest_,
-                                 is_last_chance ? limits::pod_call_timeout_ms - timeout_ms : timeout_ms);
-    }
+    was_held_by_call_ = owes_response();
     const bool holds_now = is_frozen() && !ended_ && !has_lost_memory_;
     if (!holds_now && !held_before) {
         thaw(holder);
@@ -275,10 +302,11 @@ async::Task<bool> Run::freeze(Holder holder, uint64_t timeout_ms, bool is_last_c
 }
 
 std::string Run::why_not_frozen(uint64_t timeout_ms) const {
-    if (running_.empty()) {
+    if (running_.empty() && !was_held_by_call_) {
         return words(text::blockers::restarted);
     }
-    return words(text::blockers::call_running, running_, static_cast<unsigned long long>(timeout_ms));
+    const std::string_view call = running_.empty() ? "k32_tick" : running_;
+    return words(text::blockers::call_running, call, static_cast<unsigned long long>(timeout_ms));
 }
 
 std::vector<std::string> Run::blockers() const {
@@ -310,7 +338,7 @@ Refused Run::check() const {
     if (!has_begun() || ended_ || stopping_ || has_lost_memory_) {
         return is_starting() && !ended_ ? Refused::frozen : Refused::not_running;
     }
-    if (is_frozen() || holders_ != 0) {
+    if (is_frozen() || is_closing()) {
         return Refused::frozen;
     }
     if (!takes_requests()) {
@@ -344,7 +372,7 @@ void Run::refuse_waiting(Refused why) {
 }
 
 bool Run::deliver(Event event) {
-    const size_t most = is_frozen() || holders_ != 0 ? limits::pod_held_events : limits::pod_event_queue;
+    const size_t most = is_frozen() || is_closing() ? limits::pod_held_events : limits::pod_event_queue;
     if (ended_ || stopping_ || !takes_events() || events_.size() >= most ||
         !memory::has_room(memory::Work::queues, event.payload.size())) {
         return false;

@@ -6,7 +6,10 @@
 //
 // A pod that accepts its requests at a socket responds over several calls. Those continue despite a freeze or
 // a stop, until the accepted requests have their responses or the freeze's wait is over. The fence does not
-// wait. A freeze also waits in this way for the pod's open HTTP calls, except for streams.
+// wait.
+//
+// A freeze also waits for the pod's outbound calls: HTTP calls that are not streams, and sockets whose peer
+// the pod waits for. While one is slow, the pod serves as usual. Only a forced freeze outlasts such a call.
 #pragma once
 
 #include "call.hpp"
@@ -96,6 +99,12 @@ class Run final : public wasm::PodServices, public wasm::Carried {
         std::shared_ptr<PodStorage> storage = {};
     };
     enum Holder : uint8_t { move = 1, fence = 2, start = 4, save = 8 };
+    // What a freeze does about an outbound call that outlasts its timeout.
+    enum class Urgency : uint8_t {
+        patient,     // it fails
+        forced,      // a migration ends the call, and a save leaves it open
+        last_chance, // forced, for a node that stops: the running call may then use the default budget
+    };
 
     Run(async::Loop &loop, Surroundings &node, ModulePtr module, Log &log, PublisherPtr publisher,
         Settings settings);
@@ -155,9 +164,12 @@ class Run final : public wasm::PodServices, public wasm::Carried {
     bool holds(Holder holder) const { return holders_ & holder; }
     // Returns true if the pod freezes before the timeout; otherwise it keeps running. Requests accepted
     // on a socket, and a response that k32_handle streams, first get that long to finish. A migration then
-    // ends them, and a save leaves them open. For a node that stops, `is_last_chance` waits for a call that
-    // sleeps, or whose stream was ended, until the default budget is over.
-    async::Task<bool> freeze(Holder holder, uint64_t timeout_ms, bool is_last_chance = false);
+    // ends them, and a save leaves them open.
+    async::Task<bool> freeze(Holder holder, uint64_t timeout_ms, Urgency urgency = Urgency::patient);
+    // After `freeze` has failed: whether the cause was an outbound call.
+    bool was_held_by_call() const { return was_held_by_call_; }
+    // Whether a freeze has ended an outbound call since the last time.
+    bool take_ended_call() { return std::exchange(has_ended_call_, false); }
     // The blocker, after `freeze` has failed.
     std::string why_not_frozen(uint64_t timeout_ms) const;
     void hold_back() { hold(fence); }
@@ -280,7 +292,11 @@ class Run final : public wasm::PodServices, public wasm::Carried {
     RequestPort *request_port() const;
     bool owes_response() const;
     bool has_socket_request() const;
+    uint64_t calling_since_ms() const;
     bool awaits_call() const;
+    bool is_closing() const;
+    void end_calls();
+    async::Task<void> wait_for_freeze(Holder holder, uint64_t timeout_ms);
     bool end_streams();
     OpenCall *find_call(uint32_t id);
     async::Task<void> carry(OpenCall &call);
@@ -367,6 +383,10 @@ class Run final : public wasm::PodServices, public wasm::Carried {
     bool interrupted_ = false;
     bool is_waiting_ = false; // in a call, for something that does not lie in its memory
     bool is_sleeping_ = false;
+    bool is_in_http_call_ = false; // k32_http_call waits for its response
+    bool ignores_calls_ = false;   // a forced freeze no longer waits for outbound calls
+    bool was_held_by_call_ = false;
+    bool has_ended_call_ = false;
     bool has_lost_memory_ = false;
     bool ended_ = false;
     uint64_t slice_began_us_ = 0;

@@ -1,6 +1,8 @@
 // The HTTP calls that a pod has begun with k32_http_open.
 #include "run.hpp"
 
+#include "sockets/table.hpp"
+
 #include "kube32/base/memory.hpp"
 
 #include <algorithm>
@@ -18,7 +20,7 @@ int32_t Run::open_call(uint32_t id, const wasm::CallStart &start) {
     }
     // Otherwise a pod that calls in a loop would never be between two calls. One that is responding to a
     // request may need the call for that.
-    if ((start.flags & abi::K32_HTTP_MAY_WAIT) != 0 && holders_ != 0 && !has_socket_request()) {
+    if ((start.flags & abi::K32_HTTP_MAY_WAIT) != 0 && is_closing() && !has_socket_request()) {
         return abi::K32_ERR_AGAIN;
     }
     if (open_calls_.size() == abi::open_calls) {
@@ -63,10 +65,17 @@ int32_t Run::receive_from_call(uint32_t id, MutableBytes into, uint32_t flags) {
     if (call == nullptr) {
         return abi::K32_ERR_CONNRESET;
     }
-    if ((flags & abi::K32_HTTP_STREAM) != 0) {
-        call->delays_freeze = false;
+    if (flags != 0) {
+        call->delays_freeze = flags == abi::K32_HTTP_AWAIT;
     }
-    return into.empty() ? 0 : logged(*call, call->receive(into));
+    if (into.empty()) {
+        return 0;
+    }
+    const int32_t result = call->receive(into);
+    if (result <= 0 && result != abi::K32_ERR_AGAIN && result != abi::K32_ERR_INVAL) {
+        call->delays_freeze = false; // the pod has the whole outcome
+    }
+    return logged(*call, result);
 }
 
 bool Run::is_call_stalled(uint32_t id) {
@@ -78,10 +87,45 @@ void Run::close_call(uint32_t id) {
     open_calls_.remove_if([id](const OpenCall &call) { return call.id == id; });
 }
 
+// When the oldest outbound call began that a freeze waits for, or ReplyWait::never. k32_http_call always
+// counts as slow, because no request can start before it returns anyway.
+uint64_t Run::calling_since_ms() const {
+    if (stopping_ || ignores_calls_ || holds(start)) {
+        return ReplyWait::never;
+    }
+    uint64_t oldest = sockets_ ? sockets_->awaited_since_ms() : ReplyWait::never;
+    for (const OpenCall &call : open_calls_) {
+        oldest = call.delays_freeze ? std::min(oldest, call.began_ms) : oldest;
+    }
+    return is_in_http_call_ ? 0 : oldest;
+}
+
 bool Run::awaits_call() const {
-    return !stopping_ && std::ranges::any_of(open_calls_, [this](const OpenCall &call) {
-        return call.delays_freeze && call.began_ms >= awaited_since_ms_;
-    });
+    return calling_since_ms() != ReplyWait::never;
+}
+
+// Whether the pod takes no new work, because it is frozen or about to be.
+bool Run::is_closing() const {
+    if (holders_ == 0) {
+        return false;
+    }
+    const bool has_slow_call = time_between(calling_since_ms(), loop_.now_ms()) >= limits::pod_slow_call_ms;
+    return !has_slow_call || is_frozen() || holds(fence);
+}
+
+// The pod sees a lost connection in each.
+void Run::end_calls() {
+    for (OpenCall &call : open_calls_) {
+        if (call.delays_freeze) {
+            call.abort(abi::K32_ERR_CONNRESET);
+        }
+    }
+    if (sockets_) {
+        sockets_->end_awaited();
+    }
+    is_in_http_call_ = false;
+    has_ended_call_ = true;
+    stir_.set();
 }
 
 // A stream's peer may be all that keeps the running call from returning. Returns whether there was any.

@@ -115,10 +115,15 @@ async::Task<bool> Run::wait_for_answer(const Wish &wish, Outcome &outcome, std::
     async::Tasks asking(loop_);
     asking.spawn(ask(*this, wish, status, body));
     const uint64_t until = loop_.now_ms() + wish.ms;
-    while (!status && !interrupted_ && loop_.now_ms() < until) {
+    is_in_http_call_ = true;
+    while (!status && !interrupted_ && is_in_http_call_ && loop_.now_ms() < until) {
         stir_.clear();
         const auto wait = [](async::Signal &stir) -> async::Task<void> { co_await stir.wait(); };
         co_await async::within(loop_, time_between(loop_.now_ms(), until), wait(stir_));
+    }
+    if (!std::exchange(is_in_http_call_, false) && !status) { // a freeze has ended it
+        status = abi::K32_ERR_IO;
+        body.clear();
     }
     if (const int32_t error = status.value_or(abi::K32_ERR_TIMEOUT); error < 0 && !interrupted_) {
         log_failed_call(wish.call.url, error, status ? std::string_view(body) : "");

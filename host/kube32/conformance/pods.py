@@ -220,6 +220,23 @@ def kubelet_path(s: Session, endpoint: str, pod: str, node: str = "") -> str:
     return s.path("Node", node or s.nodes[0], f"proxy/{endpoint}/{s.namespace}/{pod}/main")
 
 
+async def is_held_by_call(s: Session, pod: str, leave: str = "frozen", node: str = "") -> bool:
+    """Whether a brief freeze is refused for an outbound call. A freeze that succeeds is undone."""
+    response = await s.send("POST", f"{kubelet_path(s, 'checkpoint', pod, node)}?leave={leave}&timeoutMs=300")
+    if response.code == 200 and leave == "frozen":
+        await s.call("POST", kubelet_path(s, "thaw", pod, node))
+    if response.code != 200 and (response.code, response.body.get("cause")) != (504, "OutboundCall"):
+        raise Unmet(f"cannot take a snapshot of pod {pod}: {response}")
+    return response.code != 200
+
+
+async def force_freeze(s: Session, pod: str, node: str = "") -> None:
+    """Freezes a pod as a drain's last attempt does, expects the Event of an ended call, and thaws the pod."""
+    await snapshot(s, pod, node, "?leave=frozen&timeoutMs=300&force=true")
+    await observe_event(s, pod, "CallEnded")
+    await s.call("POST", kubelet_path(s, "thaw", pod, node))
+
+
 async def snapshot(s: Session, pod: str, node: str = "", query: str = "") -> k32s.Snapshot:
     """Takes a snapshot through the kubelet."""
     response = await s.send("POST", kubelet_path(s, "checkpoint", pod, node) + query)

@@ -146,12 +146,14 @@ constants:
   K32_INTERLOCK_CLAIM: 2
   K32_NET_READABLE: 1
   K32_NET_WRITABLE: 4
+  K32_NET_STREAM: 0x20000
   K32_NET_PEER_BYTES: 6
-  # The flags of k32_http_open. k32_http_recv takes the first.
+  # The flags of k32_http_open. k32_http_recv takes the first, and K32_HTTP_AWAIT, which is only for it.
   K32_HTTP_STREAM: 1
   K32_HTTP_MAY_WAIT: 2
   K32_HTTP_UNVERIFIED: 4
   K32_HTTP_OUTSIDE: 8
+  K32_HTTP_AWAIT: 16
   # The TLS reports of k32_net_accept. The last two are also flags of k32_net_tls.
   K32_NET_TLS_CIPHER: 0x100
   K32_NET_TLS_FAILURE: 0x200
@@ -431,7 +433,7 @@ functions:
   k32_camera_preview: {type: i(), group: device, grant: camera,
     doc: "Shows the camera's picture on the display."}
   esp32_gpio_set_mode: {type: i(ii), group: device, grant: gpio, params: "pin:i mode:i",
-    doc: "Makes a pin an input or an output, K32_GPIO_... Add N * K32_GPIO_DEBOUNCE_MS to an input's mode to accept only levels that last N ms, up to 1,000. That gives K32_ERR_BUSY beyond 8 pins, and K32_ERR_INVAL on upstream Kube32."}
+    doc: "Makes a pin an input or an output, K32_GPIO_... Add N * K32_GPIO_DEBOUNCE_MS to an input's mode to accept only levels that last N ms, up to 1,000. That gives K32_ERR_BUSY beyond 20 pins, or 8 without PSRAM, and K32_ERR_INVAL on upstream Kube32."}
   esp32_gpio_write: {type: i(ii), group: device, grant: gpio, params: "pin:i level:i",
     doc: "Sets an output."}
   esp32_gpio_read: {type: i(i), group: device, grant: gpio, params: "pin:i",
@@ -511,7 +513,7 @@ functions:
   k32_net_recv: {type: i(iii), extension: true, group: sockets, grant: sockets, params: "id:u out:o cap:u",
     doc: "Returns how many bytes it stored, 0 at the end of a stream, or K32_ERR_AGAIN. The part of a datagram beyond cap is dropped."}
   k32_net_status: {type: i(ii), extension: true, group: sockets, grant: sockets, params: "id:u port:u",
-    doc: "Returns the bits K32_NET_READABLE and K32_NET_WRITABLE, or the socket's error. An id of 0 asks whether a peer waits at the port, to which K32_NET_UDP is added for UDP."}
+    doc: "Returns the bits K32_NET_READABLE and K32_NET_WRITABLE, or the socket's error. An id of 0 asks whether a peer waits at the port, to which K32_NET_UDP is added for UDP. With another id, port is 0, K32_NET_READABLE if the pod waits for a reply, or K32_NET_STREAM if no migration should ever wait for this socket."}
   k32_net_tls: {type: i(iiiiii), extension: true, group: sockets, grant: sockets, params: "id:u name:s name_len:u roots:b roots_len:u flags:u",
     doc: "Starts TLS as a client on an outgoing TCP connection. K32_NET_VERIFY checks the server's name and certificate against the roots, in PEM or DER, or without any against the public ones and the cluster's."}
   k32_net_close: {type: i(i), extension: true, group: sockets, grant: sockets, params: "id:u",

@@ -56,9 +56,10 @@ endpoints:
     note: "freezes a pod between two calls and answers its snapshot (K32S) with the headers of k32s.yaml"
     parameters:
       leave:      "running (default): the pod goes on afterwards; frozen: it stays frozen"
-      timeoutMs:  "how long the call that runs may take to return, and before that a socket's accepted requests; pod_freeze_timeout_min_ms to pod_freeze_timeout_max_ms"
+      timeoutMs:  "how long the call that runs, and the pod's outbound calls, may take to end, and before that a socket's accepted requests; pod_freeze_timeout_min_ms to pod_freeze_timeout_max_ms"
       checkpoint: "metadata.name of the Checkpoint for which the pod is held; only with leave=frozen and uid"
       uid:        "metadata.uid of that Checkpoint"
+      force:      "true: after timeoutMs the pod freezes despite its outbound calls; leave=frozen ends them. A node that is stopping always does so"
       periodic:   "true: the pod goes on elsewhere from this snapshot if the node is lost, so it is fenced from now on"
     refusals: [BadRequest, NotFound, NotMovable, Held, Timeout]
   blockers:

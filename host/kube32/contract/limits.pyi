@@ -93,6 +93,16 @@ class Constants(Mapping[str, int]):
     """10: least tick interval"""
     pod_freeze_timeout_ms: Final[int]
     """10000: default time that a freeze waits for the current call"""
+    pod_call_wait_ms: Final[int]
+    """60000: time that a migration or a checkpoint waits for a pod's outbound call"""
+    pod_slow_call_ms: Final[int]
+    """1000: a pod that is about to freeze serves again while an outbound call is older than this"""
+    pod_first_reply_ms: Final[int]
+    """10000: after the first reply on a socket has begun, a freeze waits this long for a pod that asks for more"""
+    pod_reply_rest_ms: Final[int]
+    """500: the same for each later reply"""
+    pod_freeze_look_ms: Final[int]
+    """250: between a pending freeze's checks whether such a wait has expired"""
     pod_save_request_ms: Final[int]
     """1000: a checkpoint that leaves the pod running waits for a socket's request until that is this old"""
     pod_failed_calls: Final[int]
@@ -257,6 +267,10 @@ class Constants(Mapping[str, int]):
     """2097152: total size of Checkpoint data"""
     pod_exit_trap: Final[int]
     """134: exit code of a container whose call trapped, unless one of the next three fits"""
+    board_outside_calls: Final[int]
+    """3: calls to outside hosts that a board makes at once for its own pods; streams never get the last"""
+    board_relayed_calls: Final[int]
+    """2: those that a control plane on a board makes for other boards"""
     pod_call_header_bytes: Final[int]
     """32768: one response header from an outside host"""
     pod_call_header_count: Final[int]
@@ -450,6 +464,8 @@ class Limits(Constants):
     """60000: a node gets the route table again after this, changed or not"""
     topic_delivery_ms: Final[int]
     """3000: one event to one node; later it is lost"""
+    node_debounced_inputs: Final[int]
+    """board 8, others 20: pins that a node debounces by interrupt; at least one for each pod of a board"""
     node_pods: Final[int]
     """sim 110, board-psram 16, board 8: pods per node"""
     node_request_slots: Final[int]
@@ -705,6 +721,11 @@ class Limits(Constants):
         pod_tick_default_ms: int = ...,
         pod_tick_min_ms: int = ...,
         pod_freeze_timeout_ms: int = ...,
+        pod_call_wait_ms: int = ...,
+        pod_slow_call_ms: int = ...,
+        pod_first_reply_ms: int = ...,
+        pod_reply_rest_ms: int = ...,
+        pod_freeze_look_ms: int = ...,
         pod_save_request_ms: int = ...,
         pod_failed_calls: int = ...,
         pod_response_stall_ms: int = ...,
@@ -787,6 +808,8 @@ class Limits(Constants):
         cluster_large_request_bytes: int = ...,
         cluster_large_snapshot_pool_bytes: int = ...,
         pod_exit_trap: int = ...,
+        board_outside_calls: int = ...,
+        board_relayed_calls: int = ...,
         pod_call_header_bytes: int = ...,
         pod_call_header_count: int = ...,
         pod_exit_arithmetic: int = ...,
@@ -879,6 +902,7 @@ class Limits(Constants):
         routes_settle_ms: int = ...,
         routes_push_ms: int = ...,
         topic_delivery_ms: int = ...,
+        node_debounced_inputs: int = ...,
         node_pods: int = ...,
         node_request_slots: int = ...,
         node_publish_slots: int = ...,

@@ -53,6 +53,11 @@ constants:
   pod_tick_default_ms:        {value: 1000, note: "kube32.io/tick-interval when not set"}
   pod_tick_min_ms:            {value: 10, note: "least tick interval"}
   pod_freeze_timeout_ms:      {value: 10000, note: "default time that a freeze waits for the current call"}
+  pod_call_wait_ms:           {value: 60000, note: "time that a migration or a checkpoint waits for a pod's outbound call"}
+  pod_slow_call_ms:           {value: 1000, note: "a pod that is about to freeze serves again while an outbound call is older than this"}
+  pod_first_reply_ms:         {value: 10000, note: "after the first reply on a socket has begun, a freeze waits this long for a pod that asks for more"}
+  pod_reply_rest_ms:          {value: 500, note: "the same for each later reply"}
+  pod_freeze_look_ms:         {value: 250, note: "between a pending freeze's checks whether such a wait has expired"}
   pod_save_request_ms:        {value: 1000, note: "a checkpoint that leaves the pod running waits for a socket's request until that is this old"}
   pod_failed_calls:           {value: 10, note: "failed HTTP calls of one handler, after which its waits use up its execution budget"}
   pod_response_stall_ms:      {value: 5000, note: "a write of a pod's response that waits this long for its client ends the response"}
@@ -138,6 +143,8 @@ constants:
   cluster_large_snapshot_pool_bytes: {value: 2097152, note: "total size of Checkpoint data"}
   # --- Exit codes ---
   pod_exit_trap:              {value: 134, note: "exit code of a container whose call trapped, unless one of the next three fits"}
+  board_outside_calls:        {value: 3, note: "calls to outside hosts that a board makes at once for its own pods; streams never get the last"}
+  board_relayed_calls:        {value: 2, note: "those that a control plane on a board makes for other boards"}
   pod_call_header_bytes:      {value: 32768, note: "one response header from an outside host"}
   pod_call_header_count:      {value: 256, note: "response headers from an outside host"}
   pod_exit_arithmetic:        {value: 136, note: "exit code after a division by zero, an overflow or a bad conversion"}
@@ -239,6 +246,7 @@ limits:
   topic_delivery_ms:          {value: 3000, note: "one event to one node; later it is lost"}
 
   # --- nodes ---
+  node_debounced_inputs:      {value: {board: 8, others: 20}, note: "pins that a node debounces by interrupt; at least one for each pod of a board"}
   node_pods:                  {value: {sim: 110, board-psram: 16, board: 8}, note: "pods per node"}
   node_request_slots:         {value: {board: 1, others: 2}, note: "reads, status writes and Events that a node with the firmware has in flight; its Lease has a further slot"}
   node_publish_slots:         {value: {sim: 110, board-psram: 4, board: 1}, note: "events of its pods that it has in flight"}

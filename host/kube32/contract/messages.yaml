@@ -156,6 +156,7 @@ events:
   RestartingAtHome: {type: Warning, message: "Deleting the pod, which does not run on its temporary node, so that it restarts on its home node {node}"}
   StaleState:       {type: Warning, message: "Starting without its newest saved state, which could not be copied from node {node}"}
   WaitsForState:    {type: Warning, message: "No pod is created until node {node} is Ready and has received the saved state"}
+  CallEnded:        {type: Warning, message: "Ended a call that the pod was waiting for, because its node is drained or stops"}
   FilesLeftBehind:  {type: Warning, message: "A snapshot omits some files: {cause}"}
   ConfigLeftBehind: {type: Warning, message: "The snapshot omits {found} bytes of ConfigMap and Secret data (limit {limit}); a restore reads them from the cluster again"}
   EvictionBlocked:  {type: Warning, message: "Not evicted, because its state would be lost: {cause}. Fix that and drain again, or delete the pod"}
@@ -297,6 +298,7 @@ statuses:
   event_no_memory:   "the node is out of memory"
   resumed_offline:   "the control plane is unreachable: node {node} is starting the pods that are safe to run offline"
   program_missing:   "cannot download the Python program: {cause}"
+  call_ended: "ended a call that pod {pod} was waiting for; the pod sees a lost connection"
   no_last_checkpoint: "the control plane took no final checkpoint of pod {pod}; on another node it would resume from its last periodic one"
   state_discarded:   "discarding the saved state of pod {pod}: the pod was deleted or replaced while node {node} was stopped"
   log_dropped:       "{count} log lines dropped: more than {limit} per second"

@@ -20,6 +20,7 @@ EventName: TypeAlias = Literal[
     "RestartingAtHome",
     "StaleState",
     "WaitsForState",
+    "CallEnded",
     "FilesLeftBehind",
     "ConfigLeftBehind",
     "EvictionBlocked",
@@ -293,6 +294,8 @@ class Causes:
         """InputMissing"""
     def not_running(self) -> str:
         """NotRunning"""
+    def outbound_call(self) -> str:
+        """OutboundCall"""
     def no_listener(self) -> str:
         """NoListener"""
     def state_too_large(self) -> str:
@@ -1559,6 +1562,8 @@ class Statuses:
         """the control plane is unreachable: node {node} is starting the pods that are safe to run offline"""
     def program_missing(self, *, cause: object) -> str:
         """cannot download the Python program: {cause}"""
+    def call_ended(self, *, pod: object) -> str:
+        """ended a call that pod {pod} was waiting for; the pod sees a lost connection"""
     def no_last_checkpoint(self, *, pod: object) -> str:
         """the control plane took no final checkpoint of pod {pod}; on another node it would resume from its last periodic one"""
     def state_discarded(self, *, pod: object, node: object) -> str:

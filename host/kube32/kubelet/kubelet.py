@@ -291,7 +291,13 @@ class Kubelet:
     async def _listen(self) -> None:
         context = server_ssl_context(self.credentials, self._data_dir)
         checkpoints = CheckpointEndpoint(
-            self.registry, self._freezer, self._held, self._client, self.name, self._limits
+            self.registry,
+            self._freezer,
+            self._held,
+            self._client,
+            self.name,
+            self._limits,
+            is_leaving=lambda: self._node_status is not None and self._node_status.leaving,
         )
         assert self._services is not None
         self._server = KubeletServer(
@@ -305,9 +311,7 @@ class Kubelet:
             StorageEndpoint(self._storage, self.name, self._limits),
             self.count_held,
             self.called_from,
-            CapacityEndpoint(
-                self.registry, self._heap, self._storage, self._limits, self._options.hardware is not None
-            ),
+            CapacityEndpoint(self.registry, self._heap, self._storage, self._limits, self._options.hardware),
             HardwareEndpoint(
                 self._services, self.registry, lambda: self._options.memory_bytes - self._heap.used
             ),

@@ -4,6 +4,7 @@ It agrees with firmware/src/kubelet/open_call.cpp and run_calls.cpp.
 """
 
 import asyncio
+import math
 import threading
 import time
 from collections.abc import Callable
@@ -74,6 +75,7 @@ class OpenCall(Transfer):
                 self._wake_task()
                 return self._drain(capacity)
             if self._result:
+                self.delays_freeze = False  # the pod has the whole outcome
                 return min(self._result, 0)
             return _INVAL if self._unsent != 0 and not self._has_response else self._stall()
 
@@ -164,12 +166,29 @@ class OpenCalls:
 
     def __init__(self) -> None:
         self.by_id: dict[int, OpenCall] = {}
+        # The response that k32_http_call waits for.
+        self.blocking: Future[tuple[int, bytes]] | None = None
         self.on_news: Callable[[], None] = lambda: None
         self.is_freezing: Callable[[], bool] = lambda: False
 
-    def delay_freeze(self, since_s: float) -> bool:
-        """Whether a freeze should wait for a call that began at this monotonic time or later."""
-        return any(call.delays_freeze and call.began_s >= since_s for call in list(self.by_id.values()))
+    def awaited_since_s(self) -> float:
+        """The monotonic time at which the oldest call began that a freeze waits for, or infinity.
+
+        k32_http_call always counts as slow, because no request can start before it returns anyway.
+        """
+        if self.blocking is not None:
+            return -math.inf
+        return min((call.began_s for call in self._awaited()), default=math.inf)
+
+    def end_awaited(self) -> None:
+        """Makes the calls that a freeze waits for fail as after a lost connection."""
+        if (blocking := self.blocking) is not None:
+            blocking.cancel()
+        for call in self._awaited():
+            call.abort()
+
+    def _awaited(self) -> list[OpenCall]:
+        return [call for call in list(self.by_id.values()) if call.delays_freeze]
 
     def end_streams(self) -> bool:
         """Makes them fail. Returns whether there is any."""

@@ -31,7 +31,7 @@ class Sockets(Protocol):
 
     def port_status(self, port: int, is_udp: bool) -> int: ...
 
-    def status(self, id_: int) -> int: ...
+    def status(self, id_: int, flags: int) -> int: ...
 
     def send(self, id_: int, data: bytes) -> int: ...
 
@@ -43,6 +43,12 @@ class Sockets(Protocol):
         """`report` is one of K32_NET_TLS_*."""
 
     def close(self, id_: int) -> int: ...
+
+    def awaited_since_s(self) -> float:
+        """When the pod's oldest wait for the peer of an outgoing socket began, or infinity. Any thread."""
+
+    def end_awaited(self) -> None:
+        """Resets the sockets that the pod waits for."""
 
     def release(self) -> None:
         """Closes everything, because the container has ended. Any thread."""

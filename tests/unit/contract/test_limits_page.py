@@ -60,6 +60,7 @@ SHOWN = {
         "proxy_held_requests",
         "proxy_held_requests_in_all",
         "pod_freeze_timeout_ms",
+        "pod_call_wait_ms",
         "move_timeout_ms",
         "node_lease_renew_ms",
         "node_fence_ms",

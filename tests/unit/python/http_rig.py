@@ -68,7 +68,7 @@ class OpenCalls:
         if not exchange.is_answered:
             exchange.is_answered = True
             exchange.incoming[:0] = self.answer(exchange)
-        exchange.is_stream |= bool(flags)
+        exchange.is_stream = flags == 1 if flags else exchange.is_stream
         if not capacity:
             return 0
         match exchange.incoming:

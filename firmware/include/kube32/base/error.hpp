@@ -44,6 +44,7 @@ enum class ErrorCause : uint8_t {
     invalid_snapshot,
     input_missing,
     not_running,
+    outbound_call,
     no_listener,
     state_too_large,
     out_of_memory,

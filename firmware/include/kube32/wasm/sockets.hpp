@@ -31,7 +31,7 @@ class PodSockets {
     virtual int32_t accept(uint32_t id, SocketPort port, MutableBytes peer) = 0;
     virtual int32_t send(uint32_t id, Bytes data) = 0;
     virtual int32_t receive(uint32_t id, MutableBytes into) = 0;
-    virtual int32_t status(uint32_t id) = 0;
+    virtual int32_t status(uint32_t id, uint32_t flags) = 0;
     virtual int32_t port_status(SocketPort port) = 0;
     virtual int32_t start_tls(uint32_t id, const TlsOptions &options) = 0;
     // `report` is one of K32_NET_TLS_*.

@@ -47,12 +47,12 @@ class Datagrams:
         self.append(link)
         return link
 
-    def find(self) -> _net.Link | None:
+    def find(self, mask: int = 0) -> _net.Link | None:
         """A peer that has a datagram or an error. A new peer replaces an old one only if all have been read."""
         if self.port and _net.status(self.port | _UDP):  # so that a busy peer keeps no other waiting
             self.accept()
         for link in self.links[:]:
-            status = link.poll(0)
+            status = link.poll(mask)
             if status < 0 and link.is_accepted:  # it was recycled, or the pod was restored
                 self.discard(link)
             elif status < 0 or status & _READABLE:
@@ -60,7 +60,7 @@ class Datagrams:
         return self.accept() if self.port else None
 
     def poll(self, mask: int) -> int:
-        is_readable = mask & _READABLE and self.find()
+        is_readable = mask != _WRITABLE and self.find(mask)
         return _WRITABLE | _READABLE if is_readable else _WRITABLE
 
     def recv(self, buffer: bytearray) -> int:

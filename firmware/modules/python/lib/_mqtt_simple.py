@@ -18,6 +18,8 @@ _PINGREQ = const(0xC0)
 _PINGRESP = const(0xD0)
 _DISCONNECT = const(0xE0)
 _REFUSED = const(0x80)
+_IOCTL_POLL = const(3)
+_K32_NET_STREAM = const(0x20000)
 _EAGAIN = const(11)
 _ECONNRESET = const(104)
 _ENOTCONN = const(107)
@@ -137,6 +139,8 @@ class MQTTClient:
 
     def wait_msg(self) -> int | None:
         """Handles one packet, and returns its first byte. That of a ping's response is None."""
+        if not self._awaited:  # a message may never come, so no migration waits for it
+            self._connected().ioctl(_IOCTL_POLL, _K32_NET_STREAM)
         return self._handle(self._receive())
 
     def check_msg(self) -> int | None:

@@ -54,14 +54,19 @@ def sleep(ms: int) -> None:
 
 
 def wait(poll: object, mask: int, ms: int) -> int:
-    """Returns 0 when `poll` gives a bit of the mask, or else the error. A negative timeout is endless."""
+    """Returns 0 when `poll` gives a bit of the mask, or else the error. A negative timeout is endless.
+
+    `poll` gets the bits that the program waits for, and 0 once it does not wait, so that a migration knows.
+    """
     end = uptime_ms() + ms
     while True:
-        status = poll(mask)
+        status = poll(mask if ms else 0)
         if status < 0 or status & mask:
             return min(status, 0)
         left = _LONGEST_WAIT_MS if ms < 0 else end - uptime_ms()
         if left <= 0:
+            if ms:
+                poll(0)
             return -_EAGAIN if ms < _LEAST_TIMEOUT_MS else -_ETIMEDOUT
         sleep(min(int(float(left)), _LONGEST_WAIT_MS))  # a small integer, also if the uptime is a long one
 
@@ -97,7 +102,7 @@ class Link:
         return result
 
     def poll(self, mask: int) -> int:
-        return net(_NET_STATUS, self.id, 0)
+        return net(_NET_STATUS, self.id, mask)
 
     def send(self, data: memoryview) -> int:
         return net(_NET_SEND, self.id, data)

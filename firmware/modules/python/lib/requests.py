@@ -13,6 +13,8 @@ _MOST_REDIRECTS = const(30)
 _LONGEST_TIMEOUT_S = const(3600)
 _K32_HTTP_STREAM = const(1)
 _K32_HTTP_UNVERIFIED = const(4)
+_K32_HTTP_AWAIT = const(16)
+_HTTP_RECV = const(11)  # as in port/sockets.c
 
 
 class _Headers(dict):
@@ -68,6 +70,10 @@ class _Body(io.IOBase):
     def read(self, size: int | None = -1, is_line: bool = False) -> bytes:
         """Without a size, all that is left."""
         size = -1 if size is None else size
+        if (
+            size < 0 and self.call and not is_line
+        ):  # a migration waits for the rest; nodes of 0.9.0 refuse that
+            self.call.run(_HTTP_RECV, bytearray(), _K32_HTTP_AWAIT)
         found = []
         while size and (self.parts or self.fetch()):
             data = self.parts.pop(0)

@@ -31,7 +31,7 @@ constexpr uint32_t attempt_pause_ms = 1000;
 
 // How often the source is asked for the state of an evicted pod. A call may take long, but it ends.
 uint64_t eviction_attempts(uint32_t code) {
-    if (code == step::busy) {
+    if (code == step::busy || code == step::calling) {
         return std::max(move_attempts, 1 + limits::pod_call_timeout_ms / limits::pod_freeze_timeout_ms);
     }
     return code == step::no_answer ? move_attempts : 0;
@@ -92,6 +92,9 @@ Failure Operation::send() {
     end_transfer();
     if (is_temporary(failure)) {
         return failure;
+    }
+    if (waits_for_call(failure)) {
+        return controller_.poll(uid, 0);
     }
     // If an eviction's migration fails, the pod is deleted. A moment of trouble is no reason for that.
     if (is_eviction(checkpoint_) && silences_ + 1u < eviction_attempts(failure.code())) {

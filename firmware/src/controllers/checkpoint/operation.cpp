@@ -4,11 +4,18 @@
 #include "kube32/api/subresources/checkpoint_data.hpp"
 #include "kube32/controllers/checkpoint/snapshot.hpp"
 #include "kube32/controllers/placer.hpp"
+#include "kube32/generated/limits.hpp"
 #include "kube32/generated/names.hpp"
 
 namespace kube32::controllers {
 
 using namespace api;
+
+namespace {
+
+constexpr uint64_t call_attempts = limits::pod_call_wait_ms / limits::pod_freeze_timeout_ms;
+
+} // namespace
 
 Operation::Operation(CheckpointController &controller, const Value &checkpoint)
     : uid(uid_of(checkpoint)), key(key_of(checkpoint)), pod_key(pod_key_of(checkpoint)),
@@ -84,9 +91,23 @@ bool Operation::take_turn(std::string_view node) {
     return has_turn_ = true;
 }
 
+// Counts the failure if an outbound call has caused it. Returns whether the node is to be asked again.
+bool Operation::waits_for_call(const Failure &failure) {
+    if (failure.code() != step::calling || call_waits_ + 1u == call_attempts) {
+        return false;
+    }
+    call_waits_++;
+    return true;
+}
+
+// A drain and a periodic checkpoint must not fail for an outbound call, so their last attempt is forced.
 void Operation::begin_transfer(uint32_t wait_ms) {
     transfer_ = Transfer::running;
-    task_ = run_transfer(store_snapshot(cluster_, checkpoint_, snapshot_target(checkpoint_, pod_), wait_ms));
+    std::string path = snapshot_target(checkpoint_, pod_);
+    if (call_waits_ + 1u == call_attempts && (is_eviction(checkpoint_) || is_periodic(checkpoint_))) {
+        path += "&force=true";
+    }
+    task_ = run_transfer(store_snapshot(cluster_, checkpoint_, std::move(path), wait_ms));
     task_.start();
 }
 

@@ -24,6 +24,9 @@ Failure Operation::save() {
     if (is_temporary(failure)) {
         return failure;
     }
+    if (waits_for_call(failure)) {
+        return controller_.poll(uid, 0);
+    }
     // A periodic one waits for a long call, such as a streamed response, unless that would delay another.
     if (failure.code() == step::busy && is_periodic(checkpoint_) && is_last() &&
         silences_++ < limits::pod_call_timeout_ms / limits::pod_freeze_timeout_ms) {

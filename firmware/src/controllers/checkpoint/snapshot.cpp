@@ -33,7 +33,8 @@ Failure kubelet_refusal(std::string_view node, uint32_t status, const Value &bod
     if (blockers && (status == 409 || status == 504)) {
         // It may have just arrived, or its node has restarted, and it runs in a moment.
         const bool is_starting = body.is("cause", text::causes::not_running);
-        const uint32_t code = status == 504 ? step::busy : is_starting ? step::no_answer : step::failed;
+        const uint32_t timeout = body.is("cause", text::causes::outbound_call) ? step::calling : step::busy;
+        const uint32_t code = status == 504 ? timeout : is_starting ? step::no_answer : step::failed;
         return blocked(blockers, code).with_reason(reason);
     }
     const Value &why = body[body["message"] ? "message" : "reason"];

@@ -5,6 +5,8 @@
 #include "kube32/base/memory.hpp"
 #include "kube32/generated/messages_sockets.hpp"
 
+#include <algorithm>
+
 namespace kube32::kubelet {
 
 SocketTable::SocketTable(SocketPool &pool, const client::Object &pod, JsonView container, async::Signal &stir,
@@ -55,7 +57,30 @@ int32_t SocketTable::connect(uint32_t id, std::string_view host, wasm::SocketPor
     Entry &entry = add(id, false);
     entry.dialer =
         std::make_unique<Dialer>(context_, reviews_, SocketTarget{std::string(host), port}, entry.connection);
+    entry.wait.note_opening(pool_.loop.now_ms());
     return 0;
+}
+
+uint64_t SocketTable::awaited_since_ms(const Entry &entry) const {
+    const bool counts = entry.dialer != nullptr && !entry.is_ended;
+    return counts ? entry.wait.since_ms(pool_.loop.now_ms()) : ReplyWait::never;
+}
+
+uint64_t SocketTable::awaited_since_ms() const {
+    uint64_t oldest = ReplyWait::never;
+    for (const Entry &entry : entries_) {
+        oldest = std::min(oldest, awaited_since_ms(entry));
+    }
+    return oldest;
+}
+
+void SocketTable::end_awaited() {
+    for (Entry &entry : entries_) {
+        if (awaited_since_ms(entry) != ReplyWait::never) {
+            entry.is_ended = true;
+            context_.wake();
+        }
+    }
 }
 
 bool SocketTable::may_accept(const Port &port) const {
@@ -106,9 +131,17 @@ int32_t SocketTable::port_status(wasm::SocketPort port) {
     return is_declared ? 0 : undeclared(port);
 }
 
+int32_t SocketTable::status(uint32_t id, uint32_t flags) {
+    const int32_t result = status(id);
+    if (Entry *entry = find(id)) {
+        entry->wait.note_status(result, flags);
+    }
+    return result;
+}
+
 int32_t SocketTable::status(uint32_t id) {
     const Entry *entry = find(id);
-    if (entry == nullptr) {
+    if (entry == nullptr || entry->is_ended) {
         return abi::K32_ERR_CONNRESET;
     }
     return entry->connection != nullptr ? entry->connection->status() : entry->dialer->error();
@@ -127,21 +160,27 @@ int32_t SocketTable::check_open(uint32_t id, Connection *&connection) {
 
 int32_t SocketTable::send(uint32_t id, Bytes data) {
     Connection *connection = nullptr;
-    if (const int32_t error = check_open(id, connection)) {
-        return error;
+    int32_t result = check_open(id, connection);
+    if (result == 0) {
+        result = connection->send(data);
+        connection->refresh();
     }
-    const int32_t result = connection->send(data);
-    connection->refresh();
+    if (Entry *entry = find(id)) {
+        entry->wait.note_send(result, pool_.loop.now_ms());
+    }
     return result;
 }
 
 int32_t SocketTable::receive(uint32_t id, MutableBytes into) {
     Connection *connection = nullptr;
-    if (const int32_t error = check_open(id, connection)) {
-        return error;
+    int32_t result = check_open(id, connection);
+    if (result == 0) {
+        result = connection->receive(into);
+        connection->refresh();
     }
-    const int32_t result = connection->receive(into);
-    connection->refresh();
+    if (Entry *entry = find(id)) {
+        entry->wait.note_receive(result, pool_.loop.now_ms());
+    }
     return result;
 }
 
@@ -165,6 +204,7 @@ int32_t SocketTable::start_tls(uint32_t id, const wasm::TlsOptions &options) {
         return abi::K32_ERR_MFILE;
     }
     dialer->start_tls(options);
+    find(id)->wait.note_opening(pool_.loop.now_ms());
     return 0;
 }
 

@@ -166,7 +166,7 @@ uint64_t HostCall::k32_http_recv() {
     if (!memory.holds(a[1], a[2])) {
         return result(K32_ERR_FAULT);
     }
-    if ((a[3] & ~uint32_t(K32_HTTP_STREAM)) != 0) {
+    if (a[3] != 0 && a[3] != K32_HTTP_STREAM && a[3] != K32_HTTP_AWAIT) {
         return result(K32_ERR_INVAL);
     }
     return result(services().receive_from_call(a[0], room(a[1], a[2]), a[3]));

@@ -118,7 +118,7 @@ uint64_t HostCall::k32_net_status() {
         return result(error);
     }
     if (a[0] != 0) {
-        return result(table->status(a[0]));
+        return result(table->status(a[0], a[1]));
     }
     const uint32_t flags = a[1] & K32_NET_UDP;
     const std::optional<SocketPort> port = socket_port(a[1] - flags, flags);

@@ -20,6 +20,7 @@ from kube32.model.objects import Obj
 _CONNECT, _ACCEPT, _STATUS, _TLS = "k32_net_connect", "k32_net_accept", "k32_net_status", "k32_net_tls"
 _SEND, _RECV, _CLOSE = "k32_net_send", "k32_net_recv", "k32_net_close"
 _READABLE, _WRITABLE, _BOTH, _UDP, _VERIFY = 1, 4, 5, 0x10000, 1
+_STREAM = 0x20000
 _PIECE = bytes(range(1, 129)) * 8
 _REMEMBERED = 4  # destinations; deliberately not read from the contract
 _with_peers = scenario(on_node=True, pods=1, disruptive=True, may_skip=True)
@@ -368,6 +369,39 @@ async def life_cycle(s: Session) -> None:
     await pod.expect(
         "after the migration", ((_SEND, 1, "a"), Errors.CONNRESET), ((_CLOSE, 1), Errors.CONNRESET)
     )
+
+
+@_with_peers
+async def awaited_replies(s: Session) -> None:
+    """A freeze waits while the pod asks for the reply to what it has sent. It never waits for a stream."""
+    pod, _ = await _client(s)
+    node = (await s.get("Pod", "client"))["spec"]["nodeName"]
+    peer = await _peers.tcp(s)
+
+    async def check(step: str, waits: bool, *rows: agent.Row) -> None:
+        await pod.expect(step, *rows)
+        s.expect(f"a freeze waits: {step}", await pods.is_held_by_call(s, "client", node=node), waits)
+
+    send, ask = ((_SEND, 1, "a"), 1), ((_RECV, 1, Out(4)), Errors.AGAIN)
+    _, writer = await _connected(pod, 1, peer)
+    await check("only sent", False, send)
+    await check("asked for the reply", True, ask)
+    await check("gave up", False, ((_STATUS, 1, 0), _WRITABLE))
+    await check("polled for the reply", True, ((_STATUS, 1, _READABLE), _WRITABLE))
+    writer.write(b"ok")
+    s.expect("the reply", await _received(pod, 1, 2), b"ok")
+    await check("read the reply", False)
+    await check("asked for its rest", True, ask)
+    await check("a second request", True, send, ask)
+    await check("sent again while asking", False, send, ask)
+    await pod.expect("close", ((_CLOSE, 1), 0))
+
+    await _connected(pod, 1, peer)
+    await check("a stream", False, ((_STATUS, 1, _STREAM), _WRITABLE), send, ask)
+    await _connected(pod, 2, peer)
+    await check("a request beside it", True, ((_SEND, 2, "a"), 1), ((_RECV, 2, Out(4)), Errors.AGAIN))
+    await pods.force_freeze(s, "client", node)
+    await pod.expect("after a forced freeze", ((_RECV, 2, Out(4)), Errors.CONNRESET), ask)
 
 
 async def _ends(s: Session, reader: asyncio.StreamReader) -> None:

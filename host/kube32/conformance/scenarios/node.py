@@ -227,6 +227,20 @@ async def checkpoint_refusals(s: Session) -> None:
 
 
 @scenario(on_node=True)
+async def opted_out(s: Session) -> None:
+    """The node itself refuses every snapshot of a pod with kube32.io/migration: Never."""
+    await pods.run_pod(s, "probe", {NAMES.ann_migration: "Never"})
+    path, blockers = pods.kubelet_path(s, "checkpoint", "probe"), ["annotation kube32.io/migration: Never"]
+    for query in ("leave=running", "leave=frozen&force=true", "leave=frozen&checkpoint=a&uid=b"):
+        refusal = await s.compare(query, 409, "POST", f"{path}?{query}")
+        s.expect(f"refusal of {query}", (refusal["reason"], refusal["blockers"]), ("NotMovable", blockers))
+    s.expect(
+        "blockers", (await s.call("GET", pods.kubelet_path(s, "blockers", "probe")))["blockers"], blockers
+    )
+    s.expect("request count", (await pods.probe(s, "probe")).counter, 1)
+
+
+@scenario(on_node=True)
 async def freeze_timeout(s: Session) -> None:
     await pods.run_pod(s, "probe")
     path = f"{pods.kubelet_path(s, 'checkpoint', 'probe')}?timeoutMs=1"

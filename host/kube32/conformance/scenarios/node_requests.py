@@ -1,5 +1,6 @@
 """What the control plane sends to a kubelet, and what it makes of each answer. The scenario plays the kubelet."""
 
+import asyncio
 from typing import Any
 
 import orjson
@@ -245,6 +246,36 @@ async def refused_snapshots(s: Session, node: ScriptedKubelet) -> None:
         )
     await stand_ins.set_exited(s, "pod", 0)
     await pods.checkpoint(s, "finished", "pod", "Failed")
+
+
+@with_kubelets("a", "b")
+async def outbound_calls(s: Session, node: ScriptedKubelet, other: ScriptedKubelet) -> None:
+    """Each Checkpoint waits six freeze timeouts for an outbound call. Only a drain and a periodic one then force it."""
+
+    async def forced() -> list[bool]:
+        attempts = await s.until(
+            "six attempts",
+            lambda: asyncio.sleep(0, node.requests("checkpoint")),
+            lambda found: len(found) >= 6,
+        )
+        node.received.clear()
+        return ["force=true" in attempt.target for attempt in attempts]
+
+    blockers = ["call k32_tick still running after 10000 ms"]
+    node.replies["checkpoint"] = (504, {"blockers": blockers, "cause": text.causes.outbound_call()})
+    before = await _running(s, "pod", node)
+    status = await pods.move(s, "move", "pod", other.name, "Failed")
+    s.expect("a requested migration", (status["blockers"], await forced()), (blockers, [False] * 6))
+    status = await pods.checkpoint(s, "save", "pod", "Failed")
+    s.expect("a requested checkpoint", (status["blockers"], await forced()), (blockers, [False] * 6))
+    s.expect("the pod stays", uid_of(await s.get("Pod", "pod")), uid_of(before))
+    await _running(s, "periodic", node, {"annotations": {NAMES.ann_checkpoint_interval: "1h"}})
+    await s.event("periodic", "CheckpointFailed")
+    s.expect("a periodic checkpoint", (await forced())[:6], [False] * 5 + [True])
+    await s.call("DELETE", s.path("Pod", "periodic") + "?gracePeriodSeconds=0")
+    node.received.clear()
+    await s.call("POST", s.path("Pod", "pod", "eviction"), {"metadata": {"name": "pod"}})
+    s.expect("a drain", (await forced())[:6], [False] * 5 + [True])
 
 
 @with_kubelets("a", "b")

@@ -4,7 +4,7 @@ import asyncio
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from kube32.conformance import agent, outside
+from kube32.conformance import agent, outside, pods
 from kube32.conformance._conditions import Needs
 from kube32.conformance.agent import MEMORY, Agent, Call, Errors, Out, Script
 from kube32.conformance.broker import self_signed
@@ -20,7 +20,7 @@ from kube32.conformance.scenarios.egress import (
 from kube32.conformance.session import Session
 from kube32.model.objects import name_of
 
-_STREAM, _MAY_WAIT, _UNVERIFIED, _OUTSIDE = 1, 2, 4, 8
+_STREAM, _MAY_WAIT, _UNVERIFIED, _OUTSIDE, _AWAIT = 1, 2, 4, 8, 16
 _WAIT_MS = 5000
 _DIRECT = Needs("a node with PSRAM", lambda side: side.schedulable[0].limits.node_tls_sessions > 0)
 
@@ -163,18 +163,56 @@ async def services(s: Session) -> None:
 
 @scenario("Service", "Checkpoint", on_node=True, nodes=2, pods=3)
 async def migration(s: Session) -> None:
-    """A migration waits for an open call, but not for a stream, whose id is unknown afterwards."""
+    """A freeze waits for an open call while the pod serves, but not for a stream, whose id is unknown afterwards."""
     pod = await agent.start(s, "caller", grants=["SERVICE_CALL"])
-    start = _open("http://kubernetes.default/version", flags=_MAY_WAIT)
+    url = "http://kubernetes.default/version"
+    start, read = _open(url, flags=_MAY_WAIT), ("k32_http_recv", 1, Out(4), 0)
     await pod.expect("an open call", (start, 0))
-    await asyncio.sleep(1)
-    began_s = asyncio.get_running_loop().time()
-    pod = Agent(s, name_of(await migrate(s, pod.name, s.nodes[1])))
-    s.expect("it waits for the call", asyncio.get_running_loop().time() - began_s > 9)
-    read = "k32_http_recv", 1, Out(4), 0
+    path = pods.kubelet_path(s, "checkpoint", pod.name)
+    refusal = await s.compare("a freeze during a call", 504, "POST", f"{path}?leave=frozen&timeoutMs=300")
+    s.expect("its blockers", refusal["blockers"], ["call k32_tick still running after 300 ms"])
+    s.expect("a checkpoint waits too", await pods.is_held_by_call(s, pod.name, "running"))
+    await pods.snapshot(s, pod.name, query="?timeoutMs=300&force=true")  # it leaves the call open
+    move = asyncio.create_task(migrate(s, pod.name, s.nodes[1]))
+    try:
+        await asyncio.sleep(1.5)
+        await pod.expect("another call while the migration waits", (_open(url, flags=_MAY_WAIT, id_=2), 0))
+        s.expect("the migration waits", not move.done())
+        await pod.run(("k32_http_close", 2))
+        reads = await pod.run(*[("k32_http_recv", 1, Out(2048), 0)] * 2)
+        s.expect("the response", (reads[0].buffers[0][:12], reads[1].result), (b"HTTP/1.1 200", 0))
+        pod = Agent(s, name_of(await move))
+    finally:
+        move.cancel()
     await pod.expect("a stream", (read, Errors.CONNRESET), (start, 0), (("k32_http_recv", 1, "", _STREAM), 0))
+    await pod.expect("its rest is awaited", (("k32_http_recv", 1, "", _AWAIT), 0))
+    s.expect("a freeze waits for it", await pods.is_held_by_call(s, pod.name, node=s.nodes[1]))
+    await pod.expect("a stream again", (("k32_http_recv", 1, "", _STREAM), 0))
     pod = Agent(s, name_of(await migrate(s, pod.name, s.nodes[0])))
     await pod.expect("after its migration", (read, Errors.CONNRESET), (start, 0))
+
+
+@scenario(on_node=True, pods=1, disruptive=True, may_skip=True)
+async def forced_freeze(s: Session) -> None:
+    """A drain's last attempt ends an open call and a blocking one, and the pod keeps its memory."""
+    _needs_this_computer(s)
+    server = await outside.serve(s)
+    pod = await _caller_that_may_reach(s, "")
+    node, url = (await s.get("Pod", pod.name))["spec"]["nodeName"], f"{server.url}/stalled"
+    await pod.expect("an open call", (_open(url), 0))
+    await s.until("its request", lambda: asyncio.sleep(0, server.requests), bool)
+    await pods.force_freeze(s, pod.name, node)
+    s.expect("its result", (await _receive(pod)).result, Errors.CONNRESET)
+    blocking = asyncio.create_task(
+        pod.result("k32_http_call", "GET", url, "", "", Out(8), Out(4, sized=False), 60_000)
+    )
+    try:
+        await s.until("the next request", lambda: asyncio.sleep(0, server.requests[1:]), bool)
+        s.expect("a freeze waits for a blocking call", await pods.is_held_by_call(s, pod.name, node=node))
+        await pods.force_freeze(s, pod.name, node)
+        s.expect("the blocking call's result", await blocking, Errors.IO)
+    finally:
+        blocking.cancel()
 
 
 @scenario(on_node=True, pods=1, disruptive=True, may_skip=True)
@@ -230,8 +268,8 @@ async def _call_outside_hosts(s: Session, board: str) -> None:
 @scenario(on_node=True, pods=1, disruptive=True, may_skip=True, only_if=_DIRECT)
 async def streams(s: Session) -> None:
     """Streams leave a board one outside call for others. A call becomes one by its flag or by its response."""
-    if not (s.side.nodes[0].is_firmware and s.side.schedulable[0].is_firmware):
-        return  # the simulator has no such limit
+    if s.side.schedulable[0].limits.board is None:
+        return  # a computer has no such limit
     _needs_this_computer(s)
     server = await outside.serve(s)
     pod = await _caller_that_may_reach(s, "")

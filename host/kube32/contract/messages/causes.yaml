@@ -14,6 +14,7 @@ input_missing:     InputMissing         # a ConfigMap, a Secret or a key is miss
 
 # The field `cause` of a kubelet's refusal. It applies to all of the refusal's blockers.
 not_running:       NotRunning         # the container may run in a moment
+outbound_call:     OutboundCall       # the pod waits for a server, and keeps serving
 no_listener:       NoListener         # no pod holds the keyboard
 state_too_large:   StateTooLarge      # the pod's files do not fit into a snapshot; also a Checkpoint's status.reason
 out_of_memory:     NodeOutOfMemory    # the node has no memory for the request now; also a Checkpoint's status.reason

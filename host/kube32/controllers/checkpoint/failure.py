@@ -23,6 +23,10 @@ class Busy(NoAnswer):
     """A call of the pod took longer than the node waits for a freeze."""
 
 
+class Calling(Busy):
+    """An outbound call of the pod did, and the pod has kept serving."""
+
+
 class NoSuchPod(StepFailed):
     """The node does not have the pod."""
 

@@ -9,6 +9,7 @@ from contextlib import suppress
 
 from kube32.client.api import ApiError
 from kube32.contract import EVENTS, NAMES, text
+from kube32.controllers.checkpoint.call_wait import CallWait
 from kube32.controllers.checkpoint.failure import Busy, NoAnswer, NoRoom, NoSpace, OtherPod, StepFailed
 from kube32.controllers.checkpoint.journey import Journey
 from kube32.controllers.checkpoint.preparation import Plan
@@ -39,6 +40,7 @@ class Move:
         self._journey = journey
         self._denials = 0
         self._silences = 0
+        self._call_wait = CallWait(tools.limits)
         self._preloaded = ""
         self._frozen_at: float | None = None
 
@@ -107,6 +109,8 @@ class Move:
             async with record.unless_cancelled(), tools.turns.of(node_of(pod or {})):
                 await self._hand_over()
         except NoAnswer as error:
+            if self._call_wait.allows_retry(error):
+                return 0
             self._silences += 1
             # If the move of an eviction fails, its pod is deleted: not for a moment of trouble, nor for a long call.
             if is_eviction(record.obj) and self._silences < self._tries(error):
@@ -150,7 +154,8 @@ class Move:
         await record.write(phase="Saving", footprint=plan.footprint or None, **fields)
         self._frozen_at = asyncio.get_running_loop().time()
         with suppress(NoSpace):  # then the target streams the snapshot from the source
-            await tools.snapshots.store(plan.place, record, patient=bool(target))
+            force = self._call_wait.forces(record.obj)
+            await tools.snapshots.store(plan.place, record, patient=bool(target), force=force)
         if target:
             target = await self._confirm(plan, target)
         # W2: the pod is the target's, or that of the next node with room, and its state comes from this Checkpoint.

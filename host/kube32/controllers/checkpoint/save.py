@@ -3,7 +3,8 @@
 from kube32.client.api import ApiError
 from kube32.client.events import EventRecorder
 from kube32.contract import Limits, text
-from kube32.controllers.checkpoint.failure import Busy, StepFailed
+from kube32.controllers.checkpoint.call_wait import CallWait
+from kube32.controllers.checkpoint.failure import Busy, Calling, StepFailed
 from kube32.controllers.checkpoint.line import Line, NodeTurns
 from kube32.controllers.checkpoint.preparation import Preparation
 from kube32.controllers.checkpoint.record import CheckpointRecord
@@ -34,7 +35,7 @@ class Saves:
         self._line = line
         self._retention = retention
         self._events = events
-        self._retries = limits.pod_call_timeout_ms // limits.pod_freeze_timeout_ms
+        self._limits = limits
 
     async def carry_out(self, record: CheckpointRecord) -> None:
         """Saves the pod, from the beginning also when an earlier try was broken off."""
@@ -48,16 +49,23 @@ class Saves:
             await self._fail(record, StepFailed(text.failures.api(cause=error.message)))
 
     async def _save_after_long_call(self, record: CheckpointRecord) -> None:
-        """A periodic one waits for a long call, such as a streamed response, unless that would delay another."""
-        for _ in range(self._retries):
+        """Each save waits for an outbound call. A periodic one also waits for another long call, such as a streamed
+        response, unless that would delay another Checkpoint.
+        """
+        call_wait = CallWait(self._limits)
+        retries = self._limits.pod_call_timeout_ms // self._limits.pod_freeze_timeout_ms
+        while True:
             try:
-                return await self._save(record)
-            except Busy:
-                if not is_periodic(record.obj) or not self._line.is_last(record):
+                return await self._save(record, force=call_wait.forces(record.obj))
+            except Calling as error:
+                if not call_wait.allows_retry(error):
                     raise
-        return await self._save(record)
+            except Busy:
+                if not retries or not is_periodic(record.obj) or not self._line.is_last(record):
+                    raise
+                retries -= 1
 
-    async def _save(self, record: CheckpointRecord) -> None:
+    async def _save(self, record: CheckpointRecord, *, force: bool) -> None:
         pod = await self._preparation.pod(record)
         async with self._turns.of(node_of(pod or {})):
             plan = await self._preparation.plan(record)
@@ -69,7 +77,7 @@ class Saves:
             )
             # Before the pod is frozen: soon afterwards it goes on, and what it does then is not in the snapshot.
             taken_at = now_rfc3339()
-            await self._snapshots.store(plan.place, record)
+            await self._snapshots.store(plan.place, record, force=force)
         expires = self._retention.expiry(record.obj)
         order = version_of(record.obj)
         await record.write(

@@ -17,6 +17,7 @@ from kube32.client.transport import ClientResponse, TransportError
 from kube32.contract import K32S, KUBELET, REFUSALS, Limits, resource_of, text
 from kube32.controllers.checkpoint.failure import (
     Busy,
+    Calling,
     NoAnswer,
     NoSpace,
     NoSuchPod,
@@ -107,17 +108,20 @@ class Snapshots:
         except OSError as error:
             _LOG.info("cannot preload the module on node %s: %s", node, str(error) or "no response")
 
-    async def store(self, place: PodPlace, record: CheckpointRecord, *, patient: bool = True) -> None:
+    async def store(
+        self, place: PodPlace, record: CheckpointRecord, *, patient: bool = True, force: bool = False
+    ) -> None:
         """Freezes the container and stores its snapshot as the Checkpoint's data.
 
         For a move the node holds the pod until the Checkpoint is over, and gives the same snapshot again. If it is
-        `patient` it waits for room. Raises StepFailed, in particular NoSuchPod and NoSpace.
+        `patient` it waits for room. With `force`, no outbound call prevents the freeze.
+        Raises StepFailed, in particular NoSuchPod and NoSpace.
         """
         loop = asyncio.get_running_loop()
         deadline = loop.time() + (self._limits.snapshot_room_ms / 1000 if patient else 0)
         while True:
             try:
-                record.see(await self._transfer(place, record))
+                record.see(await self._transfer(place, record, force))
                 return
             except ApiError as error:
                 # Without room now: others move as well. Only a pod that is frozen anyway waits for it.
@@ -129,11 +133,13 @@ class Snapshots:
                     ) from None
                 await asyncio.sleep(error.retry_after_s)
 
-    async def _transfer(self, place: PodPlace, record: CheckpointRecord) -> Obj:
+    async def _transfer(self, place: PodPlace, record: CheckpointRecord, force: bool) -> Obj:
         held = {"checkpoint": record.name, "uid": record.uid} if record.is_move else {}
         leave = "frozen" if record.is_move else "running"
         if is_periodic(record.obj):
             held = {"periodic": "true"}
+        if force:
+            held["force"] = "true"
         query = KUBELET["checkpoint"].query(leave=leave, timeoutMs=self._limits.pod_freeze_timeout_ms, **held)
         try:
             async with asyncio.timeout(self._limits.pod_freeze_timeout_ms / 1000 + self._stall_s):
@@ -226,7 +232,8 @@ def _refusal(place: PodPlace, status: int, body: Any) -> StepFailed:
     ):
         found = blocked([str(b) for b in blockers], reason)
         if status == HTTPStatus.GATEWAY_TIMEOUT:
-            return Busy(found.message, found.blockers)
+            busy = Calling if named == text.causes.outbound_call() else Busy
+            return busy(found.message, found.blockers)
         # Perhaps it has come from elsewhere, or its node has restarted, and it runs in a moment.
         is_starting = named == text.causes.not_running()
         return NoAnswer(found.message, found.blockers) if is_starting else found

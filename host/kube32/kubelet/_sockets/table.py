@@ -1,6 +1,7 @@
 """The sockets of one run of a container, by the ids that its program chose."""
 
 import asyncio
+import math
 from collections import defaultdict
 from collections.abc import Callable
 from contextlib import ExitStack, suppress
@@ -12,6 +13,7 @@ from kube32.kubelet._sockets.connection import AGAIN, READABLE, RESET, Address, 
 from kube32.kubelet._sockets.datagrams import Exchange
 from kube32.kubelet._sockets.host_ports import TcpPort, UdpPort
 from kube32.kubelet._sockets.outgoing import Outgoing, Reviews, Target
+from kube32.kubelet._sockets.reply_wait import ReplyWait
 from kube32.kubelet._sockets.requests import Request, RequestPort
 from kube32.kubelet._sockets.stream import Stream
 from kube32.net.outside_tls import is_board
@@ -51,6 +53,7 @@ class SocketTable:
         self._ports: dict[tuple[int, bool], list[Port]] = defaultdict(list)
         self._connections: dict[int, Connection] = {}
         self._outgoing: dict[int, Outgoing] = {}
+        self._waits: dict[int, ReplyWait] = {}
         self._lingering: list[Stream] = []
 
     def wake(self) -> None:
@@ -69,7 +72,17 @@ class SocketTable:
         connection = Exchange(self.wake, self._limits) if is_udp else Stream(self.wake, self._limits)
         self._connections[id_] = connection
         self._outgoing[id_] = Outgoing(connection, Target(host, port, is_udp), self._reviews, self.log)
+        self._waits[id_] = ReplyWait(self._limits)
+        self._waits[id_].note_opening()
         return 0
+
+    def awaited_since_s(self) -> float:
+        return min((wait.since_s for wait in self._waits.copy().values()), default=math.inf)
+
+    def end_awaited(self) -> None:
+        for id_ in [id_ for id_, wait in self._waits.items() if wait.since_s < math.inf]:
+            del self._waits[id_]
+            self._connections[id_].fail(RESET)
 
     def accept(self, id_: int, port: int, is_udp: bool) -> Address | int:
         if id_ in self._connections:
@@ -96,21 +109,27 @@ class SocketTable:
             self._none_left()
         return 0
 
-    def status(self, id_: int) -> int:
-        return self._error(id_) or self._connections[id_].status()
+    def status(self, id_: int, flags: int) -> int:
+        result = self._error(id_) or self._connections[id_].status()
+        if wait := self._waits.get(id_):
+            wait.note_status(result, flags)
+        return result
 
     def send(self, id_: int, data: bytes) -> int:
-        if error := self._error(id_):
-            return error
-        result = self._connections[id_].send(data)
-        self._connections[id_].refresh()
+        if not (result := self._error(id_)):
+            result = self._connections[id_].send(data)
+            self._connections[id_].refresh()
+        if wait := self._waits.get(id_):
+            wait.note_send(result)
         return result
 
     def recv(self, id_: int, capacity: int) -> bytes | int:
-        if error := self._error(id_):
-            return error
-        result = self._connections[id_].recv(capacity)
-        self._connections[id_].refresh()
+        result: bytes | int = self._error(id_)
+        if not result:
+            result = self._connections[id_].recv(capacity)
+            self._connections[id_].refresh()
+        if wait := self._waits.get(id_):
+            wait.note_receive(result)
         return result
 
     def tls(self, id_: int, request: TlsRequest) -> int:
@@ -125,6 +144,7 @@ class SocketTable:
             self.log(text.sockets.no_session())
             return _MFILE
         outgoing.start_tls(stream, request, is_board(self._limits))
+        self._waits[id_].note_opening()
         return 0
 
     def report_tls(self, id_: int, report: int, index: int) -> bytes | int:
@@ -141,6 +161,7 @@ class SocketTable:
         connection = self._connections.pop(id_, None)
         if connection is None:
             return RESET
+        self._waits.pop(id_, None)
         if outgoing := self._outgoing.pop(id_, None):
             outgoing.cancel()
         connection.close()

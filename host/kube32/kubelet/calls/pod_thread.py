@@ -23,8 +23,10 @@ first and the clock goes on. An entry point is never between two calls, so its p
 **A web server on a socket** answers a request over several ticks. A freeze or a stop therefore refuses new requests
 at once, but lets the calls go on until the accepted ones are answered, or until the freezer stops waiting for them
 (`await_requests`). The fence does not wait. A response that is being streamed keeps its call running, so the freezer
-ends it after the same wait (`close_stream`). A freeze waits in the same way for the pod's open HTTP calls, except for
-streams.
+ends it after the same wait (`close_stream`).
+
+**Outbound calls** are HTTP calls that are not streams, and sockets whose peer the pod waits for. A freeze waits for
+them too, and while one is slow, the pod serves as usual. Only a forced freeze outlasts them (`ignore_calls`).
 
 **The last call** of a graceful stop is the stop call, if the module takes it and the pod is not frozen.
 
@@ -117,10 +119,12 @@ class PodThread:
         self._socket_requests: SocketRequests | None = None
         # A freeze or a stop waits for the socket's requests that were accepted since this monotonic time.
         self._awaited_since = -math.inf
+        self._ignores_calls = False
+        self._slow_call_s = limits.pod_slow_call_ms / 1000
         self._open_calls = instance.services.open_calls
         self._open_calls.on_news = self._tick_early
         # A pod that is responding to a request may need a new call for that.
-        self._open_calls.is_freezing = lambda: bool(self._holders) and not self._has_socket_request()
+        self._open_calls.is_freezing = lambda: self._is_closing() and not self._has_socket_request()
         self._time = ThreadTime()
         self._jobs = {
             "request": self._run_request,
@@ -224,7 +228,7 @@ class PodThread:
         return done
 
     def _refuse_request(self) -> None:
-        is_freezing = self._socket_requests is not None and bool(self._holders)
+        is_freezing = self._socket_requests is not None and self._is_closing()
         if (self._frozen is not None or is_freezing) and not self._ended:
             raise NotDelivered("frozen")
         if not self._begun or self._ended or self._stopping:
@@ -239,7 +243,7 @@ class PodThread:
         with self._lock:
             if self._ended or self._stopping or not self.instance.accepts(event):
                 return False
-            if not self._backlog.events.add(event, held=self._frozen is not None or bool(self._holders)):
+            if not self._backlog.events.add(event, held=self._frozen is not None or self._is_closing()):
                 return False
             self._bell.ring()
             return True
@@ -252,24 +256,55 @@ class PodThread:
         with self._lock:
             if self._ended or self._stopping or not self._begun:
                 raise NotRunning
-            self._holders.add(holder)
-            if self._socket_requests:
-                self._socket_requests.refuse_waiting("frozen")
-            if self._running is None and self._should_freeze():
-                self._enter_freeze()
+            self.hold(holder)
             if self._frozen is not None:
                 waiter.set_result(True)
             else:
                 self._freeze_waiters.append(waiter)
         return waiter
 
+    def hold(self, holder: str) -> None:
+        """Adds `holder`, and freezes at once if the pod owes nothing. A pending freeze repeats it."""
+        with self._lock:
+            if self._ended or self._stopping:
+                return
+            self._holders.add(holder)
+            if self._socket_requests and self._is_closing():
+                self._socket_requests.refuse_waiting("frozen")
+            if self._running is None and self._should_freeze():
+                self._enter_freeze()
+
     def await_requests(self, younger_than_s: float) -> bool:
         """Limits which of the socket's accepted requests a pending freeze waits for. Returns whether any is left."""
         with self._lock:
             self._awaited_since = time.monotonic() - younger_than_s
-            if self._running is None and self._should_freeze():
-                self._enter_freeze()
+            return self._has_socket_request()
+
+    @property
+    def is_calling(self) -> bool:
+        """Whether an outbound call, or a request that the pod has accepted during one, keeps a freeze waiting."""
+        with self._lock:
             return self._owes_response()
+
+    @property
+    def is_streaming(self) -> bool:
+        """Whether the running call streams a response."""
+        call = self._served
+        return call is not None and call.is_streaming
+
+    def end_calls(self) -> bool:
+        """Makes the outbound calls fail as after a lost connection. Returns whether there is any."""
+        has_any = self._calling_since_s() < math.inf
+        self._open_calls.end_awaited()
+        if sockets := self.instance.services.sockets:
+            sockets.end_awaited()
+        return has_any
+
+    def ignore_calls(self) -> None:
+        """Lets the pending freeze take effect despite outbound calls and accepted requests."""
+        with self._lock:
+            self._ignores_calls = True
+            self._awaited_since = math.inf
 
     def end_responses(self) -> None:
         """Ends the socket's accepted requests. The pod finds their connections reset."""
@@ -305,6 +340,7 @@ class PodThread:
         self._holders.discard(holder)
         if not self._holders:
             self._awaited_since = -math.inf
+            self._ignores_calls = False
             self._leave_freeze(tick_at_once)
             self._bell.ring()
         return True
@@ -344,9 +380,22 @@ class PodThread:
             return self._backlog.events.late() if self._frozen is not None or self._ended else []
 
     def _owes_response(self) -> bool:
-        """Whether calls go on despite a freeze or a stop: for a request at the pod's socket, or its own HTTP call."""
-        awaits_call = not self._stopping and self._open_calls.delay_freeze(self._awaited_since)
-        return self._may_go_on() and (awaits_call or self._has_socket_request())
+        """Whether calls go on despite a freeze or a stop: for a request at the pod's socket, or an outbound call."""
+        return self._may_go_on() and (self._calling_since_s() < math.inf or self._has_socket_request())
+
+    def _calling_since_s(self) -> float:
+        """The monotonic time at which the oldest outbound call began that a freeze waits for, or infinity."""
+        if self._stopping or self._ignores_calls:
+            return math.inf
+        sockets = self.instance.services.sockets
+        return min(self._open_calls.awaited_since_s(), sockets.awaited_since_s() if sockets else math.inf)
+
+    def _is_closing(self) -> bool:
+        """Whether the pod takes no new work, because it is frozen or about to be."""
+        if not self._holders:
+            return False
+        has_slow_call = time.monotonic() - self._calling_since_s() >= self._slow_call_s
+        return not (has_slow_call and self._may_go_on())
 
     def _has_socket_request(self) -> bool:
         requests = self._socket_requests

@@ -5,12 +5,13 @@ With `checkpoint` and `uid` a pod is held for that Checkpoint, and /thaw means "
 
 import asyncio
 import logging
+from collections.abc import Callable
 from http import HTTPStatus
 
 from aiohttp import web
 
 from kube32.client.api import ApiClient, ApiError
-from kube32.contract import K32S, Limits, text
+from kube32.contract import K32S, NAMES, Limits, text
 from kube32.formats.k32s import SnapshotRefused
 from kube32.kubelet.endpoints.answers import (
     Refusal,
@@ -25,6 +26,7 @@ from kube32.kubelet.held.resting import hold_at_rest
 from kube32.kubelet.inputs.blocker import common_cause
 from kube32.kubelet.pods.container import Container
 from kube32.kubelet.pods.freezer import (
+    Force,
     Freezer,
     FreezeTimeout,
     FrozenState,
@@ -34,7 +36,8 @@ from kube32.kubelet.pods.luggage import Luggage
 from kube32.kubelet.pods.registry import Registry
 from kube32.kubelet.pods.stored import remove_spec
 from kube32.kubelet.pods.worker import Hold, PodWorker
-from kube32.model.objects import spec_of, uid_of
+from kube32.model.blockers import NEVER
+from kube32.model.objects import annotation, spec_of, uid_of
 
 _LOG = logging.getLogger(__name__)
 _LEAVE = ("running", "frozen")
@@ -43,7 +46,7 @@ _NOT_HERE = (HTTPStatus.FORBIDDEN, HTTPStatus.NOT_FOUND)
 
 
 class CheckpointEndpoint:
-    """Freezes, sends and thaws pods of this node."""
+    """Freezes, sends and thaws pods of this node. `is_leaving` tells whether it drains itself before it stops."""
 
     def __init__(
         self,
@@ -53,7 +56,9 @@ class CheckpointEndpoint:
         client: ApiClient,
         node_name: str,
         limits: Limits,
+        is_leaving: Callable[[], bool],
     ) -> None:
+        self._is_leaving = is_leaving
         self._registry = registry
         self._freezer = freezer
         self._held = held
@@ -74,9 +79,13 @@ class CheckpointEndpoint:
         await worker.answered(timeout_ms / 1000)
         async with worker.turn:
             await self._make_free(worker, hold)
+            if _opts_out(worker):
+                raise _not_movable(NotMovable(await self._foresee(worker, container)))
             if hold is not None:
                 await self._hold_at_rest(worker, hold)
-            state = await self._take(worker, container, leave, timeout_ms)
+            is_forced = request.query.get("force") == "true" or self._is_leaving()
+            force = Force(container.report_ended_call) if is_forced else None
+            state = await self._take(worker, container, leave, timeout_ms, force)
             worker.hold = hold or worker.hold
             if hold is not None and not remove_spec(worker.context):
                 state.release()
@@ -101,6 +110,9 @@ class CheckpointEndpoint:
     async def blockers(self, request: web.BaseRequest, segments: list[str]) -> web.StreamResponse:
         """Says why a pod could not be frozen, as far as it shows while it runs on."""
         worker, container = self._registry.container(*segments)
+        return json_answer({"blockers": await self._foresee(worker, container)})
+
+    async def _foresee(self, worker: PodWorker, container: Container) -> list[str]:
         luggage = Luggage(worker.context, container)
         if container.rests:
             found = await luggage.blockers()
@@ -108,7 +120,7 @@ class CheckpointEndpoint:
             found = await self._freezer.foresee(
                 container.thread, container.name, container.blockers(), luggage
             )
-        return json_answer({"blockers": found})
+        return [text.blockers.migration_never(), *found] if _opts_out(worker) else found
 
     async def _make_free(self, worker: PodWorker, hold: Hold | None) -> None:
         """Raises Refusal if the pod is held for another Checkpoint, which is not over."""
@@ -161,7 +173,7 @@ class CheckpointEndpoint:
         return int(value)
 
     async def _take(
-        self, worker: PodWorker, container: Container, leave: str, timeout_ms: int
+        self, worker: PodWorker, container: Container, leave: str, timeout_ms: int, force: Force | None
     ) -> FrozenState:
         if not worker.started and worker.hold is not None and container.kept is not None:
             return await asyncio.to_thread(container.kept.read)
@@ -174,11 +186,13 @@ class CheckpointEndpoint:
                 blockers=container.blockers(),
                 on_change=container.refresh,
                 luggage=Luggage(worker.context, container),
+                force=force,
             )
         except NotMovable as error:
             raise _not_movable(error) from None
         except FreezeTimeout as error:
-            raise Refusal("Timeout", str(error), blockers=error.blockers) from None
+            refusal = Refusal("Timeout", str(error), blockers=error.blockers)
+            raise refusal.with_cause(common_cause(error.blockers)) from None
 
     async def _send(self, request: web.BaseRequest, state: FrozenState) -> web.StreamResponse:
         response = web.StreamResponse(headers=state.headers)
@@ -220,6 +234,11 @@ def _hold(request: web.BaseRequest, leave: str) -> Hold | None:
     if not checkpoint or not uid or leave != "frozen":
         raise bad_request(text.answers.held_invalid())
     return Hold(checkpoint, uid)
+
+
+def _opts_out(worker: PodWorker) -> bool:
+    """A pod that is already held still gives its snapshot, which may be the only copy of its state."""
+    return worker.hold is None and annotation(worker.pod, NAMES.ann_migration) == NEVER
 
 
 def _not_movable(error: NotMovable) -> Refusal:

@@ -12,7 +12,7 @@ from contextlib import asynccontextmanager, suppress
 from kube32.contract import Limits, text
 from kube32.kubelet.held import notes
 from kube32.kubelet.pods.container import Container
-from kube32.kubelet.pods.freezer import Freezer, FreezeTimeout, FrozenState, NotMovable
+from kube32.kubelet.pods.freezer import Force, Freezer, FreezeTimeout, FrozenState, NotMovable
 from kube32.kubelet.pods.kept import KeptState
 from kube32.kubelet.pods.luggage import Luggage
 from kube32.kubelet.pods.registry import Registry
@@ -71,7 +71,8 @@ class Keeper:
                 container.thread.announce_stop()  # its memory will not be saved
             try:
                 timeout_ms = self._limits.pod_freeze_timeout_ms
-                await self._freezer.hold(container.thread, container.name, timeout_ms)
+                force = Force(container.report_ended_call, is_last_chance=True)
+                await self._freezer.hold(container.thread, container.name, timeout_ms, force)
             except (NotMovable, FreezeTimeout) as refused:
                 self._refused[worker.uid, container.name] = refused
             await container.drain_published(self._limits.topic_delivery_ms / 1000)

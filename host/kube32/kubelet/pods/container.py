@@ -173,6 +173,11 @@ class Container:
         """Waits until what the pod published so far is sent or lost, `within_s` at most."""
         await self._context.publisher.drain(within_s)
 
+    def report_ended_call(self) -> None:
+        """Records that a drain or a stop has ended an outbound call, as an Event and in the node's log."""
+        self._context.event("CallEnded", container=self.name)
+        _LOG.warning("%s", text.statuses.call_ended(pod="/".join(self._context.key)))
+
     def blockers(self) -> list[str]:
         """What keeps the container from moving, beside what its thread and its instance know."""
         named = (annotation(self._context.pod, NAMES.ann_wasm_sha256) or "").lower()

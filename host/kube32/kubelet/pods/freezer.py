@@ -42,6 +42,18 @@ class FreezeTimeout(Exception):
 
 
 @dataclass(frozen=True, slots=True)
+class Force:
+    """Lets a freeze take effect although an outbound call outlasts its timeout.
+
+    A migration then ends the call and calls `on_call_ended`, and a save leaves it open. With `is_last_chance`, for a
+    node that stops, the running call may use the default budget to return.
+    """
+
+    on_call_ended: Callable[[], None]
+    is_last_chance: bool = False
+
+
+@dataclass(frozen=True, slots=True)
 class StoredSnapshot:
     """A snapshot that was taken earlier."""
 
@@ -99,6 +111,7 @@ class Freezer:
         on_change: Callable[[], None],
         luggage: Luggage,
         starting: bool = False,
+        force: Force | None = None,
     ) -> FrozenState:
         """Freezes and captures. `blockers` are known beforehand; `on_change` is called when readiness may have changed.
 
@@ -118,7 +131,7 @@ class Freezer:
                 thread.thaw(holder)
 
         try:
-            await self._freeze(thread, container, holder, timeout_ms)
+            await self._freeze(thread, container, holder, timeout_ms, force)
             sections, too_much = await self._pack(thread, luggage)
             found = [*blockers, *_blockers_of(thread), *too_much]
             if found:
@@ -139,23 +152,22 @@ class Freezer:
             return error.blockers
         return [*blockers, *await luggage.blockers()]
 
-    async def hold(self, thread: PodThread | None, container: str, timeout_ms: int) -> None:
+    async def hold(self, thread: PodThread | None, container: str, timeout_ms: int, force: Force) -> None:
         """Freezes as `take` with `leave=frozen` does, which may follow: its snapshot has all events until then.
 
-        It is for a node that stops, so it waits for a call that sleeps, or whose stream was ended, until the default
-        budget is over. Raises NotMovable and FreezeTimeout.
+        It is for a node that stops. Raises NotMovable and FreezeTimeout.
         """
         thread = _freezable(thread, container, [])
         held_before = thread.holds(MOVE)
         try:
-            await self._freeze(thread, container, MOVE, timeout_ms, is_last_chance=True)
+            await self._freeze(thread, container, MOVE, timeout_ms, force)
         except BaseException:
             if not held_before:
                 thread.thaw(MOVE)
             raise
 
     async def _freeze(
-        self, thread: PodThread, container: str, holder: str, timeout_ms: int, *, is_last_chance: bool = False
+        self, thread: PodThread, container: str, holder: str, timeout_ms: int, force: Force | None
     ) -> None:
         try:
             frozen = thread.freeze(holder)
@@ -163,17 +175,23 @@ class Freezer:
             raise NotMovable([_not_running(container)]) from None
         if not frozen.done():
             await self._wait_for_responses(thread, frozen, holder, timeout_ms)
-        if not frozen.done():
-            await asyncio.wait([frozen], timeout=timeout_ms / 1000)
-        # The stream's client may be all that keeps the call from returning.
-        is_sleeping = is_last_chance and thread.instance.is_sleeping
-        if not frozen.done() and holder == MOVE and (thread.close_stream() or is_sleeping):
+            await self._wait(thread, frozen, holder, timeout_ms)
+        if not frozen.done() and _hurry(thread, holder, force):
+            is_last_chance = force is not None and force.is_last_chance
             wait_ms = self._limits.pod_call_timeout_ms - timeout_ms if is_last_chance else timeout_ms
-            await asyncio.wait([frozen], timeout=wait_ms / 1000)
-        if not _took_effect(thread, frozen, timeout_ms):
+            await self._wait(thread, frozen, holder, wait_ms)
+        if not _took_effect(thread, frozen, holder, timeout_ms):
             raise NotMovable([text.blockers.restarted()])
         if holder == MOVE:
             thread.end_responses()
+
+    async def _wait(self, thread: PodThread, frozen: "asyncio.Future[bool]", holder: str, ms: float) -> None:
+        """Looks again now and then, because a wait for the rest of a socket's reply expires without an event."""
+        loop = asyncio.get_running_loop()
+        end_s = loop.time() + ms / 1000
+        while not frozen.done() and (left_s := end_s - loop.time()) > 0:
+            thread.hold(holder)
+            await asyncio.wait([frozen], timeout=min(left_s, self._limits.pod_freeze_look_ms / 1000))
 
     async def _wait_for_responses(
         self, thread: PodThread, frozen: "asyncio.Future[bool]", holder: str, timeout_ms: int
@@ -181,11 +199,12 @@ class Freezer:
         """Waits a limited time for the requests that the pod's socket has accepted, so no client prevents a freeze.
 
         A save leaves them open, so it does not hold other clients for a stream: it waits only for recent requests.
+        Afterwards, a migration waits only for those that the pod accepts during a slow outbound call.
         """
         age_s = math.inf if holder == MOVE else self._limits.pod_save_request_ms / 1000
         if thread.await_requests(younger_than_s=age_s):
-            await asyncio.wait([frozen], timeout=min(age_s, timeout_ms / 1000))
-            thread.await_requests(younger_than_s=-math.inf)
+            await self._wait(thread, frozen, holder, min(1000 * age_s, timeout_ms))
+        thread.await_requests(younger_than_s=0 if holder == MOVE else -math.inf)
 
     async def _pack(self, thread: PodThread, luggage: Luggage) -> tuple[dict[str, bytes], list[str]]:
         """Packs once for each freeze, so that all its snapshots are the same. Returns the sections and the blockers."""
@@ -266,11 +285,33 @@ def _blockers_of(thread: PodThread) -> list[str]:
         return [text.blockers.restarted()]
 
 
-def _took_effect(thread: PodThread, frozen: "asyncio.Future[bool]", timeout_ms: int) -> bool:
+def _hurry(thread: PodThread, holder: str, force: Force | None) -> bool:
+    """Ends what a freeze may end after its timeout. Returns whether the freeze can still take effect."""
+    is_calling = thread.is_calling
+    if is_calling and force is None and not thread.is_streaming:
+        return False
+    may_return = force is not None and force.is_last_chance and thread.instance.is_sleeping
+    if holder == MOVE:
+        # The stream's client may be all that keeps the call from returning.
+        may_return = thread.close_stream() or may_return
+    if not is_calling or force is None:
+        return may_return
+    if holder == MOVE and thread.end_calls():
+        force.on_call_ended()
+    thread.ignore_calls()
+    return True
+
+
+def _took_effect(thread: PodThread, frozen: "asyncio.Future[bool]", holder: str, timeout_ms: int) -> bool:
     """False if the container has ended instead. Raises FreezeTimeout if its call still runs."""
     if frozen.done():
         return frozen.result()
     export = thread.running_call
+    if thread.is_calling:
+        blocker = text.blockers.call_running(export=export or "k32_tick", ms=timeout_ms)
+        raise FreezeTimeout([Blocker(blocker, text.causes.outbound_call())])
     if export is not None and not thread.frozen:
         raise FreezeTimeout([text.blockers.call_running(export=export, ms=timeout_ms)])
+    if not thread.frozen and not thread.ended:  # its outbound call has ended in this moment
+        thread.hold(holder)
     return thread.frozen

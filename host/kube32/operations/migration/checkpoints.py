@@ -85,7 +85,7 @@ async def stream(cluster: Cluster, name: str, target: str) -> tuple[int, str]:
     endpoint = KUBELET["checkpoint"]
     path = resource_of("Node").object_path("", node_of(pod), "proxy")
     path += endpoint.path(cluster.namespace, name, str(containers(pod)[0].get("name")))
-    query = endpoint.query(leave="running", timeoutMs=WIDEST_LIMITS.pod_freeze_timeout_ms)
+    query = endpoint.query(leave="running", timeoutMs=WIDEST_LIMITS.pod_call_wait_ms)
     reader, chunks = Reader(limits=WIDEST_LIMITS, keep_memory=False), []
     async with (
         opened(target) as file,

@@ -13,7 +13,7 @@ from kube32.backup import revocation_log
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
 from kube32.console.errors import UserError
-from kube32.contract import NAMES, NODE_CREDENTIALS_PATH, resource_of
+from kube32.contract import NAMES, NODE_CREDENTIALS_PATH, resource_of, text
 from kube32.model.blockers import NEVER
 from kube32.model.checkpoints import is_open, is_stored, latest_periodic
 from kube32.model.objects import (
@@ -309,6 +309,15 @@ class _Removal:
             print(f"pod {_shown(pod)} migrated to {node_of(pod)}")
         else:
             print(f"pod {_shown(pod)} was saved and is waiting for a node")
+        if await self._has_lost_call(before):
+            _warn(text.statuses.call_ended(pod=_shown(before)))
+
+    async def _has_lost_call(self, pod: Obj) -> bool:
+        """Whether the pod's node has reported that it ended an outbound call. The user may be unable to read Events."""
+        with suppress(ApiError):
+            selector = f"involvedObject.uid={uid_of(pod)},reason=CallEnded"
+            return bool((await self._client.list("Event", key_of(pod)[0], field_selector=selector)).items)
+        return False
 
     def _warn_about(self, pod: Obj, fate: str) -> None:
         """Warns once for each pod that may have state."""

@@ -131,7 +131,7 @@ class SocketFunctions:
 
     def _status(self, sockets: Sockets, id_: int, port: int) -> int:
         if id_:
-            return _on_loop(sockets, partial(sockets.status, id_))
+            return _on_loop(sockets, partial(sockets.status, id_, port))
         return _on_loop(sockets, partial(sockets.port_status, port & ~_UDP, bool(port & _UDP)))
 
     def _tls(

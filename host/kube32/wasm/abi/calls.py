@@ -24,8 +24,8 @@ _ERRORS, _MOST = ABI.errors, ABI.limits
 _FAULT, _INVAL, _TOO_BIG = _ERRORS["K32_ERR_FAULT"], _ERRORS["K32_ERR_INVAL"], _ERRORS["K32_ERR_TOOBIG"]
 _TIMEOUT, _NOTSUP = _ERRORS["K32_ERR_TIMEOUT"], _ERRORS["K32_ERR_NOTSUP"]
 _AGAIN, _RESET = _ERRORS["K32_ERR_AGAIN"], _ERRORS["K32_ERR_CONNRESET"]
-_STREAM, _MAY_WAIT, _UNVERIFIED, _OUTSIDE = (
-    ABI.constants[f"K32_HTTP_{name}"] for name in ("STREAM", "MAY_WAIT", "UNVERIFIED", "OUTSIDE")
+_STREAM, _MAY_WAIT, _UNVERIFIED, _OUTSIDE, _AWAIT = (
+    ABI.constants[f"K32_HTTP_{name}"] for name in ("STREAM", "MAY_WAIT", "UNVERIFIED", "OUTSIDE", "AWAIT")
 )
 _U32_BYTES = 4
 _METHOD = re.compile(rb"[A-Za-z]+")
@@ -168,7 +168,8 @@ class CallFunctions:
             return _ERRORS["K32_ERR_NAMETOOLONG"]
         verb, target, lines, trusted = (self._memory.read(*each) for each in ranges)
         length = signed(body_bytes)
-        request = self._request(verb, target, lines, _step_ms(timeout_ms, length, flags))
+        is_stream = _is_stream(timeout_ms, length, flags)
+        request = self._request(verb, target, lines, _step_ms(timeout_ms, is_stream))
         if request is None or length < -1 or flags & ~(_STREAM | _MAY_WAIT | _UNVERIFIED | _OUTSIDE):
             return _INVAL
         if self._services.call_service is None:
@@ -180,7 +181,11 @@ class CallFunctions:
         if len(self._calls.by_id) == _MOST["open_calls"]:
             return _ERRORS["K32_ERR_MFILE"]
         options = TransferOptions(
-            None if length < 0 else length, trusted, not flags & _UNVERIFIED, bool(flags & _OUTSIDE)
+            None if length < 0 else length,
+            trusted,
+            not flags & _UNVERIFIED,
+            bool(flags & _OUTSIDE),
+            is_stream,
         )
         call = self._calls.by_id[id_] = OpenCall(request.url, options, self._tell)
         call.start(self._services.call_service(replace(request, transfer=call)))
@@ -202,12 +207,12 @@ class CallFunctions:
     def _receive(self, id_: int, out: int, capacity: int, flags: int) -> int:
         if not self._memory.holds(out, capacity):
             return _FAULT
-        if flags & ~_STREAM:
+        if flags not in (0, _STREAM, _AWAIT):
             return _INVAL
         if (call := self._calls.by_id.get(id_)) is None:
             return _RESET
         if flags:
-            call.delays_freeze = False
+            call.delays_freeze = flags == _AWAIT
         found = call.receive(capacity) if capacity else 0
         if isinstance(found, int):
             return self._logged_result(call, found)
@@ -248,22 +253,27 @@ class CallFunctions:
         """Waits for the answer on the pod's own thread, so that the pod can be stopped meanwhile."""
         if self._services.call_service is None:
             return _NOTSUP, b""
-        answer = self._services.call_service(call)
+        answer = self._calls.blocking = self._services.call_service(call)
         answer.add_done_callback(self._waits.wake)
         try:
             if self._waits.until(answer.done, call.timeout_s):
-                return answer.result()
+                return (_ERRORS["K32_ERR_IO"], b"") if answer.cancelled() else answer.result()
         finally:
+            self._calls.blocking = None
             answer.cancel()
         if self._waits.interrupted:
             raise Interrupted
         return _TIMEOUT, b""
 
 
-def _step_ms(wanted_ms: int, body_bytes: int, flags: int) -> int:
-    """How long a call of k32_http_open waits for its server each time."""
+def _is_stream(wanted_ms: int, body_bytes: int, flags: int) -> bool:
     is_long = wanted_ms > _MOST["call_timeout_max_ms"] or not 0 <= body_bytes <= _MOST["stream_bytes"]
-    most_ms = _MOST["stream_timeout_ms" if is_long or flags & _STREAM else "call_timeout_max_ms"]
+    return is_long or bool(flags & _STREAM)
+
+
+def _step_ms(wanted_ms: int, is_stream: bool) -> int:
+    """How long a call of k32_http_open waits for its server each time."""
+    most_ms = _MOST["stream_timeout_ms" if is_stream else "call_timeout_max_ms"]
     return min(wanted_ms or most_ms, most_ms)
 
 

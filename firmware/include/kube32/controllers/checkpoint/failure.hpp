@@ -11,6 +11,7 @@ enum : uint32_t {
     failed = 600,
     no_answer,   // the node did not respond as it should, which may pass
     busy,        // a call of the pod outlasted the freeze timeout
+    calling,     // an outbound call did, and the pod has kept serving
     no_such_pod, // the node does not have the pod
     no_target,   // no other node takes the pod now
     no_space,    // the snapshot pool is full, and the node holds the pod frozen

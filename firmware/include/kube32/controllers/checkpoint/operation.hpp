@@ -46,6 +46,7 @@ class Operation {
     Failure write(const Value &status);
     bool is_first() const;
     bool take_turn(std::string_view node);
+    bool waits_for_call(const api::Failure &failure);
     void begin_transfer(uint32_t wait_ms);
     async::Task<void> run_transfer(async::Task<Failure> transfer);
     void end_transfer();
@@ -99,7 +100,7 @@ class Operation {
     std::string taken_at_;
     int64_t frozen_ms_ = 0; // 0 after a restart
     int64_t retry_ms_ = 0;  // no transfer begins before
-    uint8_t denials_ = 0, silences_ = 0;
+    uint8_t denials_ = 0, silences_ = 0, call_waits_ = 0;
 
     // While the pod is in transit.
     std::string binding_; // the uid and node that `due_ms_` is for
