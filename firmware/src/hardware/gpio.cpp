@@ -230,7 +230,7 @@ PulseCount Gpio::count_pulses(uint32_t pin, uint32_t level, uint32_t min_us) {
 }
 
 int32_t Gpio::debounce(uint32_t pin, uint32_t min_us) {
-    Counter *used = counter(-1, pulse_counters);
+    Counter *used = counter(-1, pulse_counters, pulse_counters + uint32_t(limits::node_debounced_inputs));
     const int32_t error = open(used, pin, true, min_us);
     if (error == 0) {
         const PulseCount found = pins_->poll_counter(unit_of(used), pin);

@@ -24,6 +24,7 @@ class Bench:
     def __init__(self, s: Session, node: Node) -> None:
         self.s = s
         self.node = node.name
+        self.limits = node.limits
         if node.built_in_board:  # a jumper may also be on a custom board
             self.layout = node.layout
         self.remote = RemoteBoard(s.side.client, node.name)

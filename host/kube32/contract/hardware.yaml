@@ -34,7 +34,6 @@ limits:
   test_settle_ms: 30         # for an input to follow its pull resistor, also with a capacitor of 100 nF
   timeout_max_ms: 2073600000
   pulse_counters: 4          # pins that k32_pulse_count watches at once
-  debounced_inputs: 8        # in addition to those
   debounce_backlog_us: 3000000  # a reader that lags for longer skips to the current level
   pulse_flood_edges: 5000    # more edges than this within pulse_flood_us stop a counter until it is read
   pulse_flood_us: 100000

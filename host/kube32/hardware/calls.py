@@ -129,7 +129,7 @@ class Calls:
         self._board.set_mode(pin, MODES[mode])
         result = self._pin_changed(pin)
         if debounce_ms:
-            if self._counters(DebouncedInput) >= HARDWARE_LIMITS.debounced_inputs:
+            if self._counters(DebouncedInput) >= self._board.debounced_inputs:
                 return BUSY
             now_us = self._board.now_us
             level = self._level(pin, now_us)

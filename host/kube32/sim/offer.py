@@ -38,6 +38,9 @@ def offers_of(options: SimOptions) -> list[Offer]:
                 virtual_time.current.before_reports.append(board.apply_timeouts)
         if options.profile == "laptop":  # any other profile is the user's choice of limits
             use_real_limits(offers[0][1], is_worker=options.worker)
+        if board:
+            real = board.real_limits
+            board.debounced_inputs = (real.limits if real else limits).node_debounced_inputs
     return offers
 
 

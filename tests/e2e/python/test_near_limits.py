@@ -166,12 +166,13 @@ def test_the_firmware_has_the_amount_of_the_model(sites, tmp_path, limit, resour
 
 @pytest.mark.tier("nightly")
 @pytest.mark.parametrize("sites", ["devkit"], indirect=True)
-def test_buttons_work_beyond_the_debounced_inputs(sites):
+def test_a_board_debounces_a_button_for_each_of_its_pods(sites):
     board, simulated, firmware = sites
-    amount = offers(limits.named(board, is_worker=False))[resources.DEBOUNCED_INPUTS]
-    excess = Case(board, "buttons", amount + 1, SEED)
-    assert fit_board.check(simulated.read(excess), board).problems == []
-    assert firmware.trial(excess) == Outcome("", [])
+    found = offers(limits.named(board, is_worker=False))
+    assert found[resources.DEBOUNCED_INPUTS] >= found[resources.PODS]
+    case = Case(board, "buttons", 9, SEED)
+    assert fit_board.check(simulated.read(case), board).problems == []
+    assert firmware.trial(case) == Outcome("", [])
 
 
 @pytest.mark.tier("nightly")

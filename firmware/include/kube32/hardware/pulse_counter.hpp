@@ -3,6 +3,10 @@
 
 #include "kube32/generated/abi.hpp"
 #include "kube32/generated/hardware.hpp"
+#include "kube32/generated/limits.hpp"
+
+#include <algorithm>
+#include <type_traits>
 
 namespace kube32::hardware {
 
@@ -69,7 +73,16 @@ class PulseCounter {
     bool active_ = false, level_ = false, accepted_ = false;
 };
 
+// A limit's largest value among the profiles that this program serves.
+template <class Limit> constexpr uint32_t largest_of(const Limit &limit) {
+    if constexpr (std::is_integral_v<Limit>) {
+        return uint32_t(limit);
+    } else {
+        return std::ranges::max(limit.values);
+    }
+}
+
 // k32_pulse_count has the first units, and debounced inputs have the others.
-constexpr uint32_t counter_units = pulse_counters + debounced_inputs;
+constexpr uint32_t counter_units = pulse_counters + largest_of(limits::node_debounced_inputs);
 
 } // namespace kube32::hardware

@@ -128,6 +128,7 @@ def _of_pins(pins: allocation.Offer, *, has_ws2812: bool) -> Offers:
         resources.PWM_OUTPUTS: HARDWARE_LIMITS.pwm_outputs,
         resources.PWM_TIMERS: HARDWARE_LIMITS.pwm_timers,
         resources.PULSE_COUNTERS: HARDWARE_LIMITS.pulse_counters,
-        resources.DEBOUNCED_INPUTS: HARDWARE_LIMITS.debounced_inputs,
+        # A board without PSRAM has fewer, but also as few pods.
+        resources.DEBOUNCED_INPUTS: limits_for("board-psram").node_debounced_inputs,
         resources.RMT_CHANNELS: HARDWARE_LIMITS.infrared_outputs + (not has_ws2812),
     }

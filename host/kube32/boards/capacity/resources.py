@@ -65,7 +65,7 @@ PWM_TIMERS = Resource(
     "PWM frequencies", _COUNT + "Give more outputs the same frequency, or move some to another board"
 )
 PULSE_COUNTERS = Resource("pulse counters", _COUNT + "Move {lacking} to another board")
-DEBOUNCED_INPUTS = Resource("debounced inputs")  # a button without one samples its pin instead
+DEBOUNCED_INPUTS = Resource("debounced inputs", _COUNT + "Move {lacking} to another board")
 RMT_CHANNELS = Resource(
     "RMT channels",
     _COUNT + "Each infrared output takes one, all strips share one, and so do all 1-Wire and DHT sensors. "

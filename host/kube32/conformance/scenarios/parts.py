@@ -7,7 +7,6 @@ from typing import Any
 from kube32.conformance.board import Bench, on_each_board
 from kube32.conformance.remote_calls import BUFFER, MEMORY
 from kube32.contract import ABI
-from kube32.contract.hardware import HARDWARE_LIMITS
 from kube32.model.hardware.parts import from_option
 from kube32.model.objects import Obj
 
@@ -65,7 +64,7 @@ async def debounced_input(b: Bench) -> None:
             await b.expect(level, "a", "esp32_gpio_read", 1)
 
     per_ms = ABI.constants["K32_GPIO_DEBOUNCE_MS"]
-    more = [pin for pin in b.layout.free if pin > 3][: HARDWARE_LIMITS.debounced_inputs]
+    more = [pin for pin in b.layout.free if pin > 3][: b.limits.node_debounced_inputs]
     await b.start("a", " ".join(f"esp32.io/gpio-{pin}" for pin in (1, *more)))
     for mode in (ABI.constants["K32_GPIO_OUTPUT"] + per_ms, _PULL_UP + 1001 * per_ms, 4 + per_ms, -per_ms):
         await b.expect(INVAL, "a", "esp32_gpio_set_mode", 1, mode)
@@ -77,7 +76,7 @@ async def debounced_input(b: Bench) -> None:
         await asyncio.sleep(0.25)
         await reads(*levels)
     for count, pin in enumerate(more, 2):
-        result = BUSY if count > HARDWARE_LIMITS.debounced_inputs else 0
+        result = BUSY if count > b.limits.node_debounced_inputs else 0
         await b.expect(result, "a", "esp32_gpio_set_mode", pin, _PULL_UP + per_ms)
     b.s.expect("a counter beside them", await b.call("a", "k32_pulse_count", 1, 0, 1000, BUFFER), 0)
 
