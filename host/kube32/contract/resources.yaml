@@ -797,7 +797,7 @@ names:
   ann_empty_dir: kube32.io/empty-dir             # Discard: a pod moves without files of its emptyDir volumes that do not fit into a snapshot
   ann_keep: kube32.io/keep                       # "true": retention leaves the Checkpoint alone, and its data stay
   ann_interp_mops: kube32.io/interp-mops
-  ann_memory_floor: kube32.io/memory-floor       # of a Node whose pod budget shrinks: the least budget, in bytes
+  ann_memory_floor: kube32.io/memory-floor       # of a Node whose pod budget shrinks: the least budget, in bytes; of a simulated board: the real one's
   ann_cluster_pods: kube32.io/cluster-pods       # of the Node of a firmware control plane: the cluster's pod limit
   # Of a Node whose firmware can be updated over the network.
   ann_firmware_kind: kube32.io/firmware-kind     # what images fit: esp32s3, native

@@ -38,7 +38,9 @@ def add_board(options: NodeOptions, flags: NodeFlags) -> None:
 
 def use_real_limits(options: NodeOptions, *, is_worker: bool) -> None:
     assert options.hardware is not None
-    options.hardware.real_limits = limits.named(options.hardware.layout.name, is_worker=is_worker)
+    real = options.hardware.real_limits = limits.named(options.hardware.layout.name, is_worker=is_worker)
+    if real:  # the scheduler then prefers other nodes for a pod that the real board could not hold
+        options.annotations[NAMES.ann_memory_floor] = str(real.memory_bytes)
 
 
 def layout_of(name: str) -> Layout:

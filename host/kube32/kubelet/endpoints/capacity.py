@@ -8,6 +8,7 @@ from aiohttp import web
 
 from kube32.contract import Limits
 from kube32.contract.hardware import HARDWARE_LIMITS
+from kube32.hardware.board import Board
 from kube32.kubelet.endpoints.answers import json_answer
 from kube32.kubelet.inputs.storage import NodeStorage
 from kube32.kubelet.pods.container import Container
@@ -28,13 +29,13 @@ class CapacityEndpoint:
         heap: Heap,
         storage: NodeStorage | None,
         limits: Limits,
-        has_hardware: bool = False,
+        hardware: Board | None = None,
     ) -> None:
         self._registry = registry
         self._heap = heap
         self._storage = storage
         self._limits = limits
-        self._has_hardware = has_hardware
+        self._hardware = hardware
 
     async def capacity(self, request: web.BaseRequest, segments: list[str]) -> web.StreamResponse:
         """The node's limits, free memory and assets."""
@@ -48,13 +49,25 @@ class CapacityEndpoint:
             },
             "assets": assets,
         }
-        if self._has_hardware:
+        if self._hardware:
             found |= {"pwmOutputs": HARDWARE_LIMITS.pwm_outputs, "pwmTimers": HARDWARE_LIMITS.pwm_timers}
         if overhead := pool_overhead(self._limits):
             found["socketBytes"] = self._limits.pod_socket_bytes
             found["tlsSessionBytes"] = self._limits.pod_tls_session_bytes
             return json_answer({**found, "podOverheadBytes": overhead})
+        if self._hardware and (real := self._hardware.real_limits):
+            free_bytes = self._free_on_board(real.memory_bytes, real.limits)
+            return json_answer({**found, "freeBytes": min(free_bytes, self._heap.free)})
         return json_answer({**found, "modules": self._heap.modules})
+
+    def _free_on_board(self, budget_bytes: int, limits: Limits) -> int:
+        """The linear memory that the real board would have left for one more container."""
+        from kube32.boards.capacity import needs, offers  # slow to import
+
+        overhead, unit_bytes = pool_overhead(limits), offers.unit_bytes(limits)
+        pods = [worker.pod for worker in self._registry.all() if not worker.terminal]
+        used = sum(needs.charge(pod, overhead) + needs.socket_charge(pod, unit_bytes) for pod in pods)
+        return max(0, budget_bytes - used - overhead)
 
     async def footprint(self, request: web.BaseRequest, segments: list[str]) -> web.StreamResponse:
         """What the container holds. Tables that have grown and pending events show only in its snapshot."""
