@@ -8,6 +8,7 @@ from pathlib import Path
 from urllib.parse import urlsplit
 
 from kube32.conformance.session import Session
+from kube32.system.sockets import NO_LINGER
 
 _HELLO = "Content-Length: 5\r\n\r\nhello"
 FORMS = {
@@ -22,8 +23,10 @@ FORMS = {
     "/two-lengths": (f"\r\nContent-Length: 4\r\n{_HELLO}", -5),
     "/cut-head": ("\r\nX-A: a", -5),
     "/cut-body": (f"\r\n{_HELLO[:-1]}", -5),
+    "/reset": ("\r\n\r\nhello", -5),
 }
 """By path: a response as it is sent after "HTTP/1.1 200 OK", and the result of the call."""
+_RESET_AFTER_S = 0.1  # so that the client has read the body
 HUGE = "".join(f"{number}," for number in range(9000))
 """The body of /huge, which exceeds every buffer of a board."""
 _RESPONSES = {
@@ -68,6 +71,10 @@ class Server:
             await writer.drain()
             if path == "/stalled":
                 await reader.read()
+            if path == "/reset":
+                await asyncio.sleep(_RESET_AFTER_S)
+                writer.get_extra_info("socket").setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, NO_LINGER)
+                writer.transport.abort()
 
 
 async def _body(head: bytes, reader: asyncio.StreamReader) -> bytes:

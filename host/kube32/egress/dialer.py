@@ -18,6 +18,8 @@ import aiohttp
 from kube32.contract import ABI, CONSTANTS, NAMES, text
 from kube32.egress.mocks import mocked
 from kube32.egress.policy import covers
+from kube32.egress.response import Response
+from kube32.egress.slots import NoFreeSlot, Slot, Slots
 from kube32.model.objects import Obj
 from kube32.net.headers import is_for_servers
 from kube32.net.outside_tls import NoUsableRoot, OutsideContext, Refusal, client_context
@@ -58,9 +60,20 @@ def is_own_address(address: str) -> bool:
 
 
 class Dialer:
-    """`allowed` are the CIDRs of --egress-allow; `roots` is PEM that is trusted beside the public roots."""
+    """`allowed` are the CIDRs of --egress-allow; `roots` is PEM that is trusted beside the public roots.
 
-    def __init__(self, allowed: Sequence[str] = (), roots: str = "", *, is_board: bool = False) -> None:
+    `slots` limit the calls of a simulated board.
+    """
+
+    def __init__(
+        self,
+        allowed: Sequence[str] = (),
+        roots: str = "",
+        *,
+        is_board: bool = False,
+        slots: Slots | None = None,
+    ) -> None:
+        self._slots = slots or Slots()
         self._allowed = allowed
         self._roots = roots
         self._is_board = is_board
@@ -71,15 +84,22 @@ class Dialer:
 
         With an error, the bytes are empty or tell its cause. The call's transfer, if it has one, gets the response.
         """
+        try:
+            with self._slots.take(call) as slot:
+                return await self._call(pod, call, review, slot)
+        except NoFreeSlot:
+            return _ERRORS["K32_ERR_BUSY"], b""
+
+    async def _call(self, pod: str, call: ServiceCall, review: Review, slot: Slot) -> tuple[int, bytes]:
         url = urlsplit(call.url)
         port = url.port or (443 if url.scheme == "https" else 80)
-        if response := await mocked(call):
+        if response := await mocked(call, slot):
             return response
         address = await self.approve(pod, url.hostname or "", port, review)
         if not isinstance(address, str):
             return address
         try:
-            return await self._send(call, f"{url.scheme}://{address}:{port}")
+            return await self._send(call, f"{url.scheme}://{address}:{port}", slot)
         except NoUsableRoot as error:
             return _ERRORS["K32_ERR_CERT"], str(error).encode()
         except (aiohttp.ClientError, OSError, ValueError) as error:
@@ -133,7 +153,7 @@ class Dialer:
             verifies=transfer.options.verifies,
         )
 
-    async def _send(self, call: ServiceCall, base: str) -> tuple[int, bytes]:
+    async def _send(self, call: ServiceCall, base: str, slot: Slot) -> tuple[int, bytes]:
         url, transfer = urlsplit(call.url), call.transfer
         tls = await asyncio.to_thread(self._tls_for, transfer) if url.scheme == "https" else None
         automatic = ("Accept", "Accept-Encoding", "Content-Type", "User-Agent")
@@ -141,6 +161,7 @@ class Dialer:
         async with (
             aiohttp.ClientSession(
                 auto_decompress=False,
+                response_class=Response,
                 skip_auto_headers=automatic,
                 timeout=aiohttp.ClientTimeout(),
                 **_HEAD_LIMITS,
@@ -155,15 +176,22 @@ class Dialer:
                 server_hostname=url.hostname if tls else None,
             ) as response,
         ):
+            assert isinstance(response, Response)
             if transfer:
+                slot.note_body(response.content_length or 0)
                 reason = (response.reason or "").encode(errors="surrogateescape")
                 await transfer.write(head_of(response.status, reason, response.raw_headers))
+                size = 0
                 async for chunk in response.content.iter_any():
+                    size += len(chunk)
+                    slot.note_body(size)
                     await transfer.write(chunk)
+                response.check_end()
                 return response.status, b""
             try:
                 return response.status, await response.content.readexactly(call.capacity + 1)
             except asyncio.IncompleteReadError as ended:
+                response.check_end()
                 return response.status, ended.partial
 
 

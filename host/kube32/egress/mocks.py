@@ -6,6 +6,7 @@ from pathlib import Path
 from urllib.parse import urlsplit
 
 from kube32.contract import ABI
+from kube32.egress.slots import Slot
 from kube32.model.objects import Obj
 from kube32.net import mock_log
 from kube32.net.service_call import ServiceCall
@@ -13,7 +14,7 @@ from kube32.net.service_call import ServiceCall
 _RECORDED_BODY_BYTES = 16 << 20
 
 
-async def mocked(call: ServiceCall) -> tuple[int, bytes] | None:
+async def mocked(call: ServiceCall, slot: Slot) -> tuple[int, bytes] | None:
     """The newest mock that matches, 404 for another URL of a mocked host, or None if the call is for a real one.
 
     If the test forbids calls of real hosts, such a call gets an error of the pod ABI.
@@ -31,6 +32,7 @@ async def mocked(call: ServiceCall) -> tuple[int, bytes] | None:
     reply = mock_log.respond(Path(file), whole)
     if call.transfer is None:
         return reply.status, reply.body[: call.capacity + 1]
+    slot.note_body(len(reply.body))
     await call.transfer.write(reply.head() + reply.body)
     return reply.status, b""
 

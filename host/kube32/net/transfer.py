@@ -16,13 +16,15 @@ _STATUS_LINE_BYTES = 128
 class TransferOptions:
     """`body_bytes` is None if unknown. `roots` replace the public ones and the cluster's.
 
-    With `stays_outside`, the call follows a redirect, and must not reach the cluster.
+    With `stays_outside`, the call follows a redirect, and must not reach the cluster. With `is_stream`, it counts as
+    a stream for a board's slots from its start.
     """
 
     body_bytes: int | None
     roots: bytes = b""
     verifies: bool = True
     stays_outside: bool = False
+    is_stream: bool = False
 
 
 class Transfer(ABC):

@@ -20,6 +20,7 @@ from kube32.console.errors import UserError
 from kube32.contract import NAMES, Limits, resource_of, text
 from kube32.controllers.manager import Controllers
 from kube32.egress.dialer import Dialer
+from kube32.egress.slots import Slots
 from kube32.kubelet.node.status import NodeOptions
 from kube32.model.objects import controller_of, key_of, node_of, uid_of
 from kube32.mqtt.bridge import bridging
@@ -230,7 +231,10 @@ async def _serve(
     if options.psram_bytes:
         cluster.has_board_limits = True
         cluster.modules.capacity_bytes = limits.cluster_module_bytes
-    cluster.dialer = Dialer(options.egress_allow, options.egress_roots, is_board=is_board(limits))
+    slots = Slots(limits.board_relayed_calls) if is_board(limits) else None
+    cluster.dialer = Dialer(
+        options.egress_allow, options.egress_roots, is_board=is_board(limits), slots=slots
+    )
     server = ApiServer(cluster)
     await server.start()
     stack.push_async_callback(server.close)

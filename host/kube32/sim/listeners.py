@@ -8,6 +8,7 @@ from kube32.client.transport import Transport
 from kube32.console.errors import UserError
 from kube32.contract import NAMES, Limits, text
 from kube32.egress.dialer import Dialer
+from kube32.egress.slots import Slots
 from kube32.kubelet.calls.calls import NotDelivered as Refused
 from kube32.kubelet.endpoints.local_calls import LocalCalls
 from kube32.kubelet.kubelet import Kubelet
@@ -98,7 +99,10 @@ def make_listeners(
     kubelet.registry.show = listeners.viewers.send
     kubelet.lacks_broker = lambda: listeners.table.lacks_broker
     kubelet.count_held = lambda: (room.waiting, room.total)
-    dialer = Dialer(options.egress_allow, options.egress_roots, is_board=is_board(limits))
+    # The control plane makes the calls of a real board without TLS sessions.
+    has_slots = limits.board is not None and limits.board.node_tls_sessions > 0
+    slots = Slots(limits.board_outside_calls) if has_slots else None
+    dialer = Dialer(options.egress_allow, options.egress_roots, is_board=is_board(limits), slots=slots)
     egress = Egress(transport, dialer, works_offline=limits.node_tls_sessions > 0)
     kubelet._gateway = SocketGateway(egress, dialer, lambda: listeners.table)
     kubelet.call_service = ServiceCalls(listeners.forwarder, for_pods, limits, egress)

@@ -122,7 +122,7 @@ print("done")
 
 
 async def test_streams_leave_a_board_its_last_slot(cluster, deployed):
-    # A simulator's control plane has no slots for the calls that it relays.
+    # A control plane on a computer has no slots for the calls that it relays.
     most_streams = {"direct": 2, "relayed": 1} if cluster.is_firmware else {"direct": 2}
     for node, streams in most_streams.items():
         async with deployed(node, STREAMS) as log_until:

@@ -30,7 +30,7 @@ class OutsideCalls {
 
     async::Loop &loop_;
     client::Api &api_;
-    OutboundSlots slots_{3};
+    OutboundSlots slots_{limits::board_outside_calls};
     std::vector<Approved> approved_; // for when the control plane is unreachable; the oldest first
 };
 

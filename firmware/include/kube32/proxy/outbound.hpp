@@ -2,6 +2,7 @@
 // other nodes.
 #pragma once
 
+#include "kube32/generated/limits.hpp"
 #include "kube32/net/client.hpp"
 #include "kube32/proxy/pods.hpp"
 #include "kube32/proxy/transfer.hpp"

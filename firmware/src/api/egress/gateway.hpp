@@ -10,7 +10,7 @@
 namespace kube32::api::egress {
 
 struct Gateway final : Component {
-    proxy::OutboundSlots slots{2};
+    proxy::OutboundSlots slots{limits::board_relayed_calls};
     std::string last_denial;
     Value api_hosts;
     Value api_ports;

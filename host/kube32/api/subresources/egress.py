@@ -151,9 +151,10 @@ async def _relay_open_call(caller: _Caller, request: Request) -> Response:
     roots_bytes = _number(request, "skip", size)
     start, rest = await read_start(request, size)
     body_bytes = None if request.content_length is None else request.content_length - size
-    relayed = RelayedCall(
-        TransferOptions(body_bytes, start[:roots_bytes], not request.flag("unverified")), rest
+    options = TransferOptions(
+        body_bytes, start[:roots_bytes], not request.flag("unverified"), is_stream=request.flag("stream")
     )
+    relayed = RelayedCall(options, rest)
     timeout_ms = ABI.limits["stream_timeout_ms" if request.flag("stream") else "call_timeout_max_ms"]
     call = replace(_call_in(start[roots_bytes:], timeout_ms, 0), transfer=relayed)
 
