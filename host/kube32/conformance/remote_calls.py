@@ -11,7 +11,9 @@ from kube32.contract import ABI
 MODULE = "remote-calls"
 MEMORY, BUFFER = 4096, 3072
 HEAD = struct.Struct("<8i")
-FUNCTIONS = [*(f.name for f in ABI.functions.values() if f.group in ("device", "devices")), "k32_env_get"]
+# A new function that works on no node would only keep the module off the nodes of the previous release.
+_USABLE = [f for f in ABI.functions.values() if not (f.since and ABI.unavailable(f.name))]
+FUNCTIONS = [*(f.name for f in _USABLE if f.group in ("device", "devices")), "k32_env_get"]
 
 
 def source() -> str:

@@ -237,6 +237,9 @@ grants:
   chip-temp:  {resources: [hardware.kube32.io/chip-temp], capabilities: [CHIP_TEMP]}
   interact:   {resources: [hardware.kube32.io/interact], capabilities: [INTERACT], absent: true}
   camera:     {resources: [hardware.kube32.io/camera], capabilities: [CAMERA], absent: true}
+  qr-scanner: {resources: [hardware.kube32.io/qr-scanner], capabilities: [QR_SCANNER], absent: true}
+  imu:        {resources: [hardware.kube32.io/imu], capabilities: [IMU], absent: true}
+  motor:      {resources: [hardware.kube32.io/motor], capabilities: [MOTOR], absent: true}
   gpio:       {resources: [esp32.io/gpio, esp32.io/gpio-, esp.io/gpio, esp.io/gpio-], capabilities: []}
   adc:        {resources: [esp32.io/adc, esp32.io/adc1-channel-, esp.io/adc, esp.io/adc1-channel-], capabilities: []}
   i2c:        {resources: [esp32.io/i2c, esp32.io/i2c-bus-, esp.io/i2c, esp.io/i2c-bus-, kube32.io/i2c-device], capabilities: [], annotations: [kube32.io/i2c-device]}
@@ -534,3 +537,7 @@ functions:
     doc: "After K32_ERR_AGAIN, blocks until the call may have advanced, for at most timeout_ms and at most 60 s."}
   k32_http_close: {type: v(i), extension: true, group: call, params: "id:u",
     doc: "Frees the id, and abandons the call if it has not ended."}
+  k32_camera_capture_tensor: {type: i(iiii), since: "0.10", group: device, grant: camera, params: "out:o width:u height:u flags:u",
+    doc: "Captures a picture as a tensor of 8-bit values."}
+  k32_qr_scan: {type: i(iii), since: "0.10", group: device, grant: qr-scanner, params: "out:c cap:u timeout_ms:u",
+    doc: "Reads the text of the next QR code that the camera sees. Returns its length."}

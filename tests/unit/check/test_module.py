@@ -136,11 +136,14 @@ def test_it_reports_wasi_constructors_and_memory(tmp_path: Path, wat: str, line:
     assert ("\nwarning" in output) == line.startswith("warning") and "\nrequests" not in output
 
 
-def test_it_warns_of_hardware_that_no_node_has(tmp_path: Path) -> None:
+@pytest.mark.parametrize(
+    ("name", "count"), [("k32_mic_read", 3), ("k32_qr_scan", 3), ("k32_camera_capture_tensor", 4)]
+)
+def test_it_warns_of_hardware_that_no_node_has(tmp_path: Path, name: str, count: int) -> None:
     file = tmp_path / "pod.wasm"
-    microphone = '(import "env" "k32_mic_read" (func (param i32 i32 i32) (result i32)))'
-    file.write_bytes(wasmtime.wat2wasm(f"(module {microphone} {START})"))
-    assert "warning       k32_mic_read: no node has this hardware" in check(file)[1]
+    function = f'(import "env" "{name}" (func (param {"i32 " * count}) (result i32)))'
+    file.write_bytes(wasmtime.wat2wasm(f"(module {function} {START})"))
+    assert f"warning       {name}: no node has this hardware" in check(file)[1]
 
 
 def test_it_warns_of_constructors_that_run_before_every_call(tmp_path: Path) -> None:

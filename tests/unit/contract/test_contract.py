@@ -188,7 +188,7 @@ def test_the_abi_is_the_public_one_and_the_extensions() -> None:
         "k32_state_save",
         *(f"k32_http_{name}" for name in ("open", "send", "recv", "wait", "close")),
     }
-    assert len(ABI.functions) == 84 + len(extensions)
+    assert len(ABI.functions) == 86 + len(extensions)
     assert {f.name for f in ABI.functions.values() if f.grant} >= {
         "k32_publish",
         "k32_http_call",

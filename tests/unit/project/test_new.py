@@ -42,7 +42,7 @@ def test_an_unknown_template_is_refused(tmp_path: Path) -> None:
 
 def test_the_header_marks_the_functions_that_work_on_no_node() -> None:
     marked = re.findall(r"// UNAVAILABLE: .*\nK32_IMPORT\(\"(\w+)", bindings("k32_app_abi.h"))
-    assert len(marked) == 30 and {"k32_softmax_f32", "k32_mic_read", "esp32_rmt_receive"} < set(marked)
+    assert len(marked) == 32 and {"k32_softmax_f32", "k32_mic_read", "esp32_rmt_receive"} < set(marked)
 
 
 def test_what_cannot_be_made_says_why(tmp_path: Path) -> None:
