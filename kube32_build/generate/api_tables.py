@@ -110,6 +110,7 @@ def _schemas() -> dict[str, Any]:
                 "retain_keys": field.retain_keys,
                 "atomic": field.atomic,
                 "keeps_zero": keeps_zero,
+                "partial": field.is_partial,
             }
             index = details.setdefault(_details(field), len(details))
             set_flags = [flag for flag, is_set in flags.items() if is_set]
@@ -125,7 +126,7 @@ def _details(field: Field) -> tuple[str, str, str, str, str]:
         word_list(field.map_keys),
         word_list(sorted(field.enum)),
         field.idle,
-        field.idle_unless,
+        word_list(field.idle_unless),
     )
 
 

@@ -158,7 +158,10 @@ Failure accept_request(Call &call, Route &route) {
     } else if (call.group == "rbac.authorization.k8s.io" ||
                (call.plural == "serviceaccounts" && call.subresource == "token")) {
         advice = text::requests::advice_on_credentials.text;
-    } else if (!WordList("apiextensions.k8s.io storage.k8s.io").has(call.group)) {
+    } else if (call.group == "apiextensions.k8s.io") {
+        // kubectl lists CRDs when it meets an unknown kind such as CronJob, which the simulator lacks too.
+        return Failure(404, say(text::requests::no_custom_resources)).with_details(Value::object());
+    } else if (call.group != "storage.k8s.io") {
         return no_such_path();
     }
     return Failure(404, say(text::requests::needs_simulator, advice)).with_details(Value::object());

@@ -145,7 +145,7 @@ class ApiServer:
             return response
         except ApiFailure as failure:
             if isinstance(failure, NoSuchPath) and self._needs_simulator(request.path):
-                failure.message = text.requests.needs_simulator(advice=_advice_for(request.path))
+                failure.message = _missing_on_board(request.path)
             return failure_response(failure)
         except StorageFull as error:
             return failure_response(storage_full(error.message))
@@ -294,8 +294,16 @@ def _document(request: Request, catalog: Catalog) -> Response:
     return response
 
 
-def _advice_for(path: str) -> str:
-    """What a board offers in place of a route that needs the simulator; "" if nothing."""
+def _missing_on_board(path: str) -> str:
+    """The message for a route that needs the simulator, with what a board offers instead.
+
+    kubectl lists CRDs when it meets an unknown kind such as CronJob, which the simulator lacks too.
+    """
+    if path.startswith("/apis/apiextensions."):
+        return text.requests.no_custom_resources()
+    advice = ""
     if path == "/metrics":
-        return text.requests.advice_on_metrics()
-    return text.requests.advice_on_credentials() if path.startswith(("/api/", "/apis/rbac.")) else ""
+        advice = text.requests.advice_on_metrics()
+    elif path.startswith(("/api/", "/apis/rbac.")):
+        advice = text.requests.advice_on_credentials()
+    return text.requests.needs_simulator(advice=advice)

@@ -33,6 +33,11 @@ from kube32.oci.reference import OciError
 T = TypeVar("T")
 # The constant parts of the site's refusal at its limit, and of its warning about another, finished pod.
 _COLLECTED = text.capacity.pod_collected(pod="|").partition("|")[2]
+# A module runs alike without these fields, which ordinary manifests have. Their warnings do not hold a pod back.
+_HARMLESS = re.compile(
+    r" has a limited effect: |\.securityContext\.(?!privileged|sysctls)|\.volumes\[|\.tcpSocket"
+    r"|\.(os|hostUsers|claims|protocol|bindMountOptions|recursiveReadOnly) has "
+)
 _WARNING = re.compile(r'299 - "((?:[^"\\]|\\.)*)"')
 
 
@@ -79,7 +84,8 @@ class Copies:
             await self._owner.ensure(self._site, "Namespace", namespace_of(copy))
             answer = await self._with_capacity(lambda: self._dry_run(copy))
             warnings = [line for line in answer if names.PREFIX not in line and not line.endswith(_COLLECTED)]
-            if ignored := [line for line in warnings if line.startswith("spec.")]:
+            ignored = [line for line in warnings if line.startswith("spec.") and not _HARMLESS.search(line)]
+            if ignored:
                 raise Refused(f"the site does not support these fields of the pod: {'; '.join(ignored)}")
             await self._resolve_images(pod, copy)
             await self._configs.provide(copy)

@@ -785,6 +785,7 @@ validation:
   greater_zero:       "must be greater than zero"
   claim_fixed:        "spec is immutable after creation except resources.requests and volumeAttributesClassName for bound claims"
   class_fixed:        "updates to {field} are forbidden."
+  claim_source:       "a volume on a node starts empty; remove this field, and copy the files"
   claim_smaller:      "field can not be less than status.capacity"
   cluster_ip_fixed:   "may not change once set"
   cluster_ip_first:   "first value must match `clusterIP`"
@@ -930,6 +931,10 @@ store:
 # Sent with an answer when an object was accepted that asks for more than it gets; kubectl prints them.
 warnings:
   no_effect:  "{path} has no effect: {why}"
+  limited_effect: "{path} has a limited effect: {why}"
+  cpu_limit:  "it is the default request, but the pod is not throttled"
+  capability: "Kube32 has no such capability"
+  telemetry:  "nothing publishes the topic kube32.cluster"
   label:      "label {name} has no effect: Kube32 reads only pod-security.kubernetes.io/enforce"
   annotation: "annotation {name} has no effect: Kube32 does not recognize it"
   no_shell:   "WebAssembly pods have no shell, so {shell} is not run; a WASI program only gets the command as argv"

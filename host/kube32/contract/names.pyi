@@ -148,7 +148,7 @@ class Names:
     grant_capabilities: Final[list[str]]
     """['DISPLAY', 'KEYBOARD', 'SPEAKER', 'SD', 'CHIP_TEMP']"""
     idle_annotations: Final[dict[str, str]]
-    """{'kube32.io/wasm-stack': 'each module has as much stack as its node gives to one', 'kube32.io/core': 'the node chooses the core', 'kube32.io/prefer-nodes': 'use a preferred nodeAffinity', 'kube32.io/event-stream': 'only an Ingress or a Service has streams, and their topic kube32.cluster carries no telemetry', 'kube32.io/cluster-telemetry': 'ask the API server, as kubectl top does', 'kube32.io/stats-topic': 'requests are not counted', 'kube32.io/placement=hardware': 'pods do not follow their hardware, so this one needs a node with all its devices', 'kube32.io/rmt-rx': 'receive pulses with the resource esp32.io/edges'}"""
+    """{'kube32.io/wasm-stack': 'each module has as much stack as its node gives to one', 'kube32.io/core': 'the node chooses the core', 'kube32.io/prefer-nodes': 'use a preferred nodeAffinity', 'kube32.io/event-stream': 'only an Ingress or a Service has streams', 'kube32.io/cluster-telemetry': 'ask the API server, as kubectl top does', 'kube32.io/stats-topic': 'requests are not counted', 'kube32.io/placement=hardware': 'pods do not follow their hardware, so this one needs a node with all its devices', 'kube32.io/rmt-rx': 'receive pulses with the resource esp32.io/edges'}"""
     local_domains: Final[list[str]]
     """['.local', '.localhost', '.localdomain', '.internal', '.home.arpa', '.home', '.lan']"""
     migration_policies: Final[list[str]]

@@ -891,7 +891,7 @@ names:
     kube32.io/wasm-stack: "each module has as much stack as its node gives to one"
     kube32.io/core: "the node chooses the core"
     kube32.io/prefer-nodes: "use a preferred nodeAffinity"
-    kube32.io/event-stream: "only an Ingress or a Service has streams, and their topic kube32.cluster carries no telemetry"
+    kube32.io/event-stream: "only an Ingress or a Service has streams"
     kube32.io/cluster-telemetry: "ask the API server, as kubectl top does"
     kube32.io/stats-topic: "requests are not counted"
     kube32.io/placement=hardware: "pods do not follow their hardware, so this one needs a node with all its devices"

@@ -916,6 +916,8 @@ class Requests:
         """the server could not find the requested resource"""
     def needs_simulator(self, *, advice: object) -> str:
         """the server could not find the requested resource: it needs the simulator as the control plane{advice}"""
+    def no_custom_resources(self) -> str:
+        """the server could not find the requested resource: a board has no CRDs, and `kubectl api-resources` lists its kinds"""
     def advice_on_metrics(self) -> str:
         """. For Prometheus, a board serves /metrics/devices"""
     def advice_on_credentials(self) -> str:
@@ -2404,6 +2406,8 @@ class Validation:
         """spec is immutable after creation except resources.requests and volumeAttributesClassName for bound claims"""
     def class_fixed(self, *, field: object) -> str:
         """updates to {field} are forbidden."""
+    def claim_source(self) -> str:
+        """a volume on a node starts empty; remove this field, and copy the files"""
     def claim_smaller(self) -> str:
         """field can not be less than status.capacity"""
     def cluster_ip_fixed(self) -> str:
@@ -2678,6 +2682,14 @@ class Store:
 class Warnings:
     def no_effect(self, *, path: object, why: object) -> str:
         """{path} has no effect: {why}"""
+    def limited_effect(self, *, path: object, why: object) -> str:
+        """{path} has a limited effect: {why}"""
+    def cpu_limit(self) -> str:
+        """it is the default request, but the pod is not throttled"""
+    def capability(self) -> str:
+        """Kube32 has no such capability"""
+    def telemetry(self) -> str:
+        """nothing publishes the topic kube32.cluster"""
     def label(self, *, name: object) -> str:
         """label {name} has no effect: Kube32 reads only pod-security.kubernetes.io/enforce"""
     def annotation(self, *, name: object) -> str:

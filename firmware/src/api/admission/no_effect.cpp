@@ -3,12 +3,14 @@
 
 #include "kube32/api/admission/modules.hpp"
 #include "kube32/api/formats/devices.hpp"
+#include "kube32/api/formats/needs.hpp"
 #include "kube32/api/formats/sockets.hpp"
 #include "kube32/generated/api_devices.hpp"
 #include "kube32/generated/messages_devices.hpp"
 #include "kube32/generated/messages_hardware.hpp"
 #include "kube32/hardware/allocation.hpp"
 #include "kube32/json/packed.hpp"
+#include "kube32/wasm/grants.hpp"
 
 namespace kube32::api {
 namespace {
@@ -22,8 +24,9 @@ class IdleFinder {
   private:
     void warn(Arg message);
     void warn(const Text<1> &message, std::string_view name) { warn(say(message, name)); }
-    [[gnu::noinline]] void warn(const Cursor &field, Arg why);
-    [[gnu::noinline]] void check_command(const Cursor &command);
+    [[gnu::noinline]] void warn(const Cursor &field, Arg why, bool is_partial = false);
+    [[gnu::noinline]] void check_container(const Cursor &container);
+    [[gnu::noinline]] void check_idle(const SchemaField &field, const Cursor &member);
     void check_fields(const Shape &shape, const Cursor &object);
     void check_annotations(const Value &carrier);
 
@@ -38,20 +41,42 @@ void IdleFinder::warn(Arg message) {
     }
 }
 
-void IdleFinder::warn(const Cursor &field, Arg why) {
-    warn(say(text::warnings::no_effect, field.path(), why));
+void IdleFinder::warn(const Cursor &field, Arg why, bool is_partial) {
+    warn(say(is_partial ? text::warnings::limited_effect : text::warnings::no_effect, field.path(), why));
 }
 
-void IdleFinder::check_command(const Cursor &command) {
+// Warns of the values that a schema cannot mark. No pod uses more than one core, so such a limit holds.
+void IdleFinder::check_container(const Cursor &container) {
+    constexpr int64_t core_millis = 1000;
+    const Cursor command = container["command"];
     if (const std::string_view program = after_last(command->item(0).str(), '/');
         admission::shells.has(program)) {
         warn(command, say(text::warnings::no_shell, program));
+    }
+    const int64_t millis = amounts(container->at("resources.limits"))["cpu"].integer();
+    if (millis > 0 && millis < core_millis) {
+        warn(container["resources.limits.cpu"], text::warnings::cpu_limit, true);
+    }
+    const Cursor added = container["securityContext.capabilities.add"];
+    for (const Cursor &name : Cursor::Items(added)) {
+        if (wasm::grant_for(abi::GrantSource::capabilities, name->str()) == abi::Grant::none) {
+            warn(name, text::warnings::capability);
+        }
+    }
+}
+
+// An empty value asks for nothing. `false` does ask for something if `true` needs no warning.
+void IdleFinder::check_idle(const SchemaField &field, const Cursor &member) {
+    const WordList quiet = field.idle_unless();
+    const bool is_set = *member || (member->is_bool() && quiet.has("true"));
+    if (is_set && (quiet.empty() || !quiet.has(member->dump()))) {
+        warn(member, field.idle(), field.is_partial());
     }
 }
 
 void IdleFinder::check_fields(const Shape &shape, const Cursor &object) {
     if (shape.name() == std::string_view("Container")) {
-        check_command(object["command"]);
+        check_container(object);
         may_listen_ = sockets::is_granted(*object);
     }
     for (const SchemaField &field : shape.fields()) {
@@ -59,14 +84,11 @@ void IdleFinder::check_fields(const Shape &shape, const Cursor &object) {
             continue;
         }
         const Cursor member = object[field.name()];
-        if (!*member || *member == field.idle_unless()) {
-            continue;
-        }
-        if (may_listen_ && field.name() == std::string_view("hostPort")) {
+        if (!member.exists() || (may_listen_ && field.name() == std::string_view("hostPort"))) {
             continue;
         }
         if (!field.idle().empty()) {
-            warn(member, field.idle());
+            check_idle(field, member);
         } else if (field.type.is_list()) {
             for (const Cursor &item : Cursor::Items(member)) {
                 check_fields(*field.shape(), item);
@@ -93,11 +115,11 @@ void IdleFinder::check_annotations(const Value &carrier) {
         if (!before_first(name, '/').ends_with("kube32.io") || is_pin(name)) {
             continue;
         }
-        if (name == names::ann_event_stream && has_streams_ &&
-            !contains(member.str(), names::telemetry_topic)) {
-            continue;
-        }
-        if (const Value why = idle_reason(member)) {
+        if (name == names::ann_event_stream && has_streams_) {
+            if (contains(member.str(), names::telemetry_topic)) {
+                warn(say(text::warnings::limited_effect, name, text::warnings::telemetry));
+            }
+        } else if (const Value why = idle_reason(member)) {
             warn(say(text::warnings::annotation_idle, name, why));
         } else if (!admission::known_annotations.has(name)) {
             warn(text::warnings::annotation, name);

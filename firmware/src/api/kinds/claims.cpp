@@ -70,6 +70,10 @@ void check_claim(const Cursor &claim, const Value &old) {
     check_selector(spec["selector"]);
     if (old) {
         check_claim_update(spec, old);
+    } else if (spec->is("storageClassName", names::storage_class)) {
+        // Whoever takes the empty volume for a copy may delete the original.
+        spec["dataSource"].check_unset(validation::claim_source);
+        spec["dataSourceRef"].check_unset(validation::claim_source);
     }
 }
 

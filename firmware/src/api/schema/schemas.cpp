@@ -72,7 +72,7 @@ std::string_view SchemaField::idle() const {
     return schema_rows::strings + schema_rows::details[details_index].idle;
 }
 
-std::string_view SchemaField::idle_unless() const {
+WordList SchemaField::idle_unless() const {
     return schema_rows::strings + schema_rows::details[details_index].idle_unless;
 }
 

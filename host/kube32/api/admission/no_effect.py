@@ -7,13 +7,16 @@ from collections.abc import Iterator
 from functools import cache
 from typing import Any
 
+import orjson
+
 from kube32.api.admission.protections import POD_SECURITY_LABEL
 from kube32.api.schema.schemas import Field, Type, dotted, shapes
-from kube32.contract import NAMES, Resource, text
+from kube32.contract import ABI, NAMES, Resource, text
 from kube32.contract.admission import LISTS
 from kube32.contract.devices import BOOT_DRIVEN_PIN
 from kube32.model.devices import strapping_warnings
 from kube32.model.hardware.requests import request_of
+from kube32.model.needs import amounts
 from kube32.model.objects import Obj
 from kube32.model.pins import is_pin
 from kube32.model.sockets import has_sockets
@@ -24,15 +27,15 @@ _POD_SECURITY = "pod-security.kubernetes.io/"
 # Rewrites, timeouts and the like, which other Ingress controllers read.
 _FOR_OTHER_CONTROLLERS = "ingress.kubernetes.io"
 _SHELLS = LISTS["shells"]
+_CAPABILITIES = frozenset(name for grant in ABI.grants.values() for name in grant.capabilities)
+_CORE_MILLIS = 1000
 _Path = Any
 
 
 def warnings(resource: Resource, obj: Obj) -> list[str]:
     """Returns a sentence for each such field and annotation."""
-    found = [
-        text.warnings.no_effect(path=dotted(path), why=why)
-        for path, why in _idle(obj, resource.schema_name, None)
-    ]
+    is_for_others = resource.kind == "StorageClass" and obj.get("provisioner") != NAMES.storage_provisioner
+    found = [] if is_for_others else list(_idle(obj, resource.schema_name, None))
     template = (obj.get("spec") or {}).get("template")
     carriers = (
         [obj, template] if isinstance(template, dict) and resource.group in ("apps", "batch") else [obj]
@@ -44,10 +47,10 @@ def warnings(resource: Resource, obj: Obj) -> list[str]:
         for name, value in annotations.items():
             if not name.partition("/")[0].endswith("kube32.io") or is_pin(name):
                 continue
-            is_stream = name == NAMES.ann_event_stream and resource.kind in ("Ingress", "Service")
-            if is_stream and NAMES.telemetry_topic not in value:
-                continue
-            if why := _idle_annotation(name, value):
+            if name == NAMES.ann_event_stream and resource.kind in ("Ingress", "Service"):
+                if NAMES.telemetry_topic in value:
+                    found.append(text.warnings.limited_effect(path=name, why=text.warnings.telemetry()))
+            elif why := _idle_annotation(name, value):
                 found.append(text.warnings.annotation_idle(name=name, why=why))
             elif name not in KNOWN_ANNOTATIONS:
                 found.append(text.warnings.annotation(name=name))
@@ -94,24 +97,45 @@ def _idle_annotation(name: str, value: str) -> str:
     return known.get(name) or known.get(f"{name}={value}") or known.get(name.rstrip("0123456789")) or ""
 
 
-def _idle(obj: Obj, shape: str, path: _Path, may_listen: bool = False) -> Iterator[tuple[_Path, str]]:
+def _idle(obj: Obj, shape: str, path: _Path, may_listen: bool = False) -> Iterator[str]:
     """`may_listen` tells that `obj` is part of a container with the capability SOCKETS."""
     if shape == "Container":
         may_listen = has_sockets(obj)
-    if shape == "Container" and obj.get("command") and str(obj["command"][0]).rpartition("/")[2] in _SHELLS:
-        yield (path, "command"), text.warnings.no_shell(shell=obj["command"][0].rpartition("/")[2])
+        yield from _of_container(obj, dotted(path))
     for field, inner in _branches(shape):
         value = obj.get(field.name)
-        if not value or (may_listen and field.name == "hostPort"):
+        if value is None or (may_listen and field.name == "hostPort"):
             continue
         if field.idle:
-            if value != field.idle_unless:
-                yield (path, field.name), field.idle
+            if _asks_in_vain(field, value):
+                message = text.warnings.limited_effect if field.is_partial else text.warnings.no_effect
+                yield message(path=dotted((path, field.name)), why=field.idle)
         elif isinstance(value, list):
             for index, item in enumerate(value):
                 yield from _idle(item, inner, ((path, field.name), index), may_listen)
         else:
             yield from _idle(value, inner, (path, field.name))
+
+
+def _asks_in_vain(field: Field, value: object) -> bool:
+    """An empty value asks for nothing. `false` does ask for something if `true` needs no warning."""
+    is_set = bool(value) or (value is False and "true" in field.idle_unless)
+    return is_set and orjson.dumps(value).decode() not in field.idle_unless
+
+
+def _of_container(container: Obj, path: str) -> Iterator[str]:
+    """Warns of the values that a schema cannot mark. No pod uses more than one core, so such a limit holds."""
+    program = str((container.get("command") or [""])[0]).rpartition("/")[2]
+    if program in _SHELLS:
+        yield text.warnings.no_effect(path=f"{path}.command", why=text.warnings.no_shell(shell=program))
+    limits = amounts((container.get("resources") or {}).get("limits"))
+    if 0 < limits.get("cpu", 0) < _CORE_MILLIS:
+        yield text.warnings.limited_effect(path=f"{path}.resources.limits.cpu", why=text.warnings.cpu_limit())
+    capabilities = (container.get("securityContext") or {}).get("capabilities") or {}
+    for index, name in enumerate(capabilities.get("add") or ()):
+        if name not in _CAPABILITIES:
+            added = f"{path}.securityContext.capabilities.add[{index}]"
+            yield text.warnings.no_effect(path=added, why=text.warnings.capability())
 
 
 @cache

@@ -68,6 +68,19 @@ class ClaimStrategy(Strategy):
             problems.unsupported("spec.volumeMode", spec["volumeMode"], _VOLUME_MODES)
         check_selector(spec.get("selector") or {}, "spec.selector", problems)
 
+    def check_create(self, obj: Obj, problems: Problems) -> None:
+        """Refuses a source for a node's storage. Whoever takes the empty volume for a copy may delete the original."""
+        spec: Obj = obj.get("spec") or {}
+        for field in ("dataSource", "dataSourceRef"):
+            if spec.get(field) and self._is_on_nodes(spec.get("storageClassName") or ""):
+                problems.forbidden(f"spec.{field}", text.validation.claim_source())
+
+    def _is_on_nodes(self, storage_class: str) -> bool:
+        found = self.store.get(resource_of("StorageClass").object_key("", storage_class))
+        if found is None:
+            return storage_class == NAMES.storage_class
+        return bool(found.obj.get("provisioner") == NAMES.storage_provisioner)
+
     def check_update(self, old: Obj, new: Obj, problems: Problems) -> None:
         """Refuses changes of the spec, except for binding a volume and, once bound, for requesting more storage.
 

@@ -11,6 +11,8 @@ from functools import cache
 from importlib.resources import files
 from typing import Any
 
+import orjson
+
 from kube32.api.schema import scalars
 from kube32.contract import Resource, text
 from kube32.contract.data import load
@@ -45,7 +47,8 @@ class Field:
     """One field of an object type.
 
     A strategic merge patch merges the items of a list by `merge_key` (""; no key). `set` marks lists of unique
-    scalars. `idle` says why a field has no effect here; one with the value `idle_unless` is no reason to say so.
+    scalars. `idle` says why a field has no effect here or, with `is_partial`, what its limited effect is.
+    `idle_unless` has the JSON texts of the values that get no warning.
     """
 
     name: str
@@ -59,7 +62,8 @@ class Field:
     enum: tuple[str, ...] = ()
     doc: str = ""
     idle: str = ""
-    idle_unless: str = ""
+    idle_unless: tuple[str, ...] = ()
+    is_partial: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -127,7 +131,8 @@ def _shape(name: str, rows: dict[str, tuple[str, dict[str, Any]]]) -> Shape:
 def _field(name: str, row: str | dict[str, Any], known: dict[str, Any]) -> Field:
     data: dict[str, Any] = {"type": row} if isinstance(row, str) else row
     parsed, required = _type(data["type"], known)
-    key, idle = data.get("merge", ""), data.get("idle", "")
+    key, idle = data.get("merge", ""), data.get("idle") or data.get("partly", "")
+    effect = "a limited effect" if "partly" in data else "no effect"
     condition = f" without {data['idle_without']}" if "idle_without" in data else ""
     return Field(
         name,
@@ -139,11 +144,12 @@ def _field(name: str, row: str | dict[str, Any], known: dict[str, Any]) -> Field
         retain_keys=data.get("retain", False),
         atomic=data.get("atomic", False),
         enum=tuple(data.get("enum", ())),
-        doc=f"{data.get('doc', '')} This field has no effect{condition}: {idle}.".lstrip()
+        doc=f"{data.get('doc', '')} This field has {effect}{condition}: {idle}.".lstrip()
         if idle
         else data.get("doc", ""),
         idle=idle,
-        idle_unless=data.get("idle_unless", ""),
+        idle_unless=tuple(orjson.dumps(value).decode() for value in data.get("idle_unless", ())),
+        is_partial="partly" in data,
     )
 
 

@@ -3,6 +3,7 @@
 from typing import Any
 
 from kube32.conformance import stand_ins
+from kube32.conformance.samples import sample
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import Session, manifest
 from kube32.contract import CONSTANTS, NAMES, text
@@ -116,3 +117,30 @@ async def device_settings(s: Session) -> None:
     await _expect(s, device(restore=True))
     causes = [text.mistakes.unknown_setting(driver="switch", key=key) for key in ("max_on", "restor")]
     await _expect(s, device(restor=True, max_on=5), *causes)
+
+
+@scenario("DaemonSet", "Ingress", "PersistentVolumeClaim")
+async def idle_fields(s: Session) -> None:
+    """A field with no effect or a limited one gets a warning. The source of a volume on a node is refused."""
+    hardened = {"runAsNonRoot": True, "capabilities": {"drop": ["ALL"]}}
+    bundle = {"resource": {"apiGroup": "kube32.io", "kind": "StaticBundle", "name": "web"}}
+    daemon_set, ingress = sample(s, "DaemonSet"), sample(s, "Ingress")
+    daemon_set["spec"]["revisionHistoryLimit"] = 2
+    ingress["spec"]["defaultBackend"] = bundle
+    for obj, path in (
+        (_pod({"securityContext": hardened}), ""),
+        (_pod({"resources": {"limits": {"cpu": "50m"}}}), "spec.containers[0].resources.limits.cpu"),
+        (_pod({"securityContext": {"capabilities": {"add": ["SOCKET"]}}}), "capabilities.add[0]"),
+        (_pod({}, subdomain="ring"), "spec.subdomain"),
+        (daemon_set, "spec.revisionHistoryLimit"),
+        (ingress, "spec.defaultBackend.resource"),
+    ):
+        response = await s.send("POST", f"{s.path(obj['kind'])}?dryRun=All", obj)
+        warnings = ", ".join(response.warnings)
+        found = response.code, bool(warnings), path in warnings
+        s.expect(f"warning for {path or 'a hardened pod'}", found, (201, bool(path), True))
+        s.observe("warnings", warnings)
+    claim = sample(s, "PersistentVolumeClaim")
+    claim["spec"]["storageClassName"] = NAMES.storage_class
+    claim["spec"]["dataSource"] = {"kind": "PersistentVolumeClaim", "name": "original"}
+    await _expect(s, claim, text.validation.claim_source())

@@ -76,7 +76,7 @@ types:
     doc: Desired state.
     fields:
       minReadySeconds: {type: int32, doc: Seconds that a pod must be Ready to count as available.}
-      revisionHistoryLimit: {type: int32, doc: Not used.}
+      revisionHistoryLimit: {type: int32, idle: "a DaemonSet keeps no revisions, so it cannot be rolled back", idle_unless: [10]}
       selector: {type: "LabelSelector!", doc: Label selector of its pods. Immutable.}
       template: {type: "PodTemplateSpec!", doc: Template of the pods.}
       updateStrategy: {type: DaemonSetUpdateStrategy, doc: How pods are replaced.}

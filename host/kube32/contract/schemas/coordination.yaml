@@ -15,6 +15,6 @@ types:
       holderIdentity: {type: string, doc: The holder of the Lease.}
       leaseDurationSeconds: {type: int32, doc: Seconds after renewTime at which the Lease expires.}
       leaseTransitions: {type: int32, doc: How often the holder changed.}
-      preferredHolder: {type: string, doc: Not used.}
+      preferredHolder: {type: string, partly: only an external controller reads it}
       renewTime: {type: microtime, doc: When the holder last renewed it.}
-      strategy: {type: string, doc: Not used.}
+      strategy: {type: string, partly: only an external controller reads it}

@@ -117,7 +117,7 @@ types:
       python: {type: string, doc: "The compiled program, if image is the Python runtime. kube32-cli deploy sets both."}
       secret: {type: DeviceSecret, doc: A Secret whose keys become environment variables of the driver.}
       memory: {type: quantity, doc: "The driver's memory limit. Defaults to 3Ki to 7Ki for a built-in driver, and to 6Ki for your own."}
-      activation: {type: string, enum: [Always, OnDemand], idle: drivers always run, idle_unless: Always, doc: Accepted for upstream manifests.}
+      activation: {type: string, enum: [Always, OnDemand], idle: drivers always run, idle_unless: [Always], doc: Accepted for upstream manifests.}
       idleSeconds: {type: int32, idle: drivers always run, doc: Accepted for upstream manifests.}
   DeviceSecret:
     doc: A Secret in the Device's namespace.

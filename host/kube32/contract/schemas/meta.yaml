@@ -6,6 +6,9 @@
 #   merge: the key by which strategic merge joins the items of the list; keys: the list's map keys where they are more
 #   list: set (scalars joined as a set) or atomic; retain: the retainKeys strategy; enum: the values; doc: what it is
 #   atomic: of a map, or of a type: it has one owner and server-side apply replaces it as a whole
+#   idle: why the field has no effect; partly: what its limited effect is. A client that sets it gets that as a warning.
+#   idle_unless: the values that get no warning, because they are defaults or always hold. Nor does an empty value, 0
+#     or false get one, except for false where true is listed. The firmware stores each distinct text once.
 # extends: takes the fields of another type first.
 package: io.k8s.apimachinery.pkg.apis.meta.v1
 types:

@@ -34,7 +34,7 @@ types:
   IngressBackend:
     doc: The backend that handles requests.
     fields:
-      resource: {type: TypedLocalObjectReference, doc: Not supported.}
+      resource: {type: TypedLocalObjectReference, idle: "only a Service can be a backend, so requests get 503"}
       service: {type: IngressServiceBackend, doc: A Service.}
   IngressServiceBackend:
     doc: A Service and its port.
@@ -83,7 +83,7 @@ types:
     doc: The controller of the class.
     fields:
       controller: {type: string, doc: "The controller: kube32.io/ingress for the nodes' own listeners."}
-      parameters: {type: IngressClassParametersReference, doc: Parameters of the controller.}
+      parameters: {type: IngressClassParametersReference, doc: Parameters of the controller., partly: only an external controller reads it}
   IngressClassParametersReference:
     doc: An object with settings.
     fields:
@@ -93,7 +93,7 @@ types:
       namespace: {type: string, doc: Namespace of the object.}
       scope: {type: string, enum: [Cluster, Namespace], doc: Cluster or Namespace.}
   NetworkPolicy:
-    doc: Limits what the selected pods may call. Only egress rules are enforced.
+    doc: Limits what the selected pods may call, and who may call them.
     fields:
       apiVersion: {type: string, doc: API group and version of the object.}
       kind: {type: string, doc: Kind of the object.}

@@ -12,11 +12,11 @@ types:
   NodeSpec:
     doc: Desired configuration of the node.
     fields:
-      configSource: {type: NodeConfigSource, doc: Not used.}
-      externalID: {type: string, doc: Not used.}
-      podCIDR: {type: string, doc: Addresses for pods.}
-      podCIDRs: {type: "[string]", list: set, doc: Not used.}
-      podPreemptionPolicy: {type: NodePodPreemptionPolicy, doc: Not used.}
+      configSource: {type: NodeConfigSource, idle: Kubernetes has removed this feature}
+      externalID: {type: string, idle: Kubernetes has removed this feature}
+      podCIDR: {type: string, doc: Addresses for pods., idle: pod addresses do not depend on the node}
+      podCIDRs: {type: "[string]", list: set, idle: pod addresses do not depend on the node}
+      podPreemptionPolicy: {type: NodePodPreemptionPolicy, idle: pods have no priorities}
       providerID: {type: string, doc: The node's ID at its cloud provider.}
       taints: {type: "[Taint]", doc: Taints that keep pods away.}
       unschedulable: {type: bool, doc: "If true, the node is cordoned and receives no new or migrating pods."}

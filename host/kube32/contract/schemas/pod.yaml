@@ -17,7 +17,7 @@ types:
       automountServiceAccountToken: {type: bool, doc: Whether the pod's calls to the API server carry its ServiceAccount's token.}
       containers: {type: "[Container]!", merge: name, doc: The containers. Only a pod with one container can migrate.}
       dnsConfig: {type: PodDNSConfig, doc: DNS settings., idle: "pods do not resolve names themselves"}
-      dnsPolicy: {type: string, enum: [ClusterFirst, ClusterFirstWithHostNet, Default, None], doc: DNS settings., idle: "pods do not resolve names themselves", idle_unless: ClusterFirst}
+      dnsPolicy: {type: string, enum: [ClusterFirst, ClusterFirstWithHostNet, Default, None], doc: DNS settings., idle: "pods do not resolve names themselves", idle_unless: [ClusterFirst]}
       enableServiceLinks: {type: bool, doc: "Services as environment variables, true by default."}
       ephemeralContainers: {type: "[EphemeralContainer]", merge: name, doc: Containers added for debugging. Not supported.}
       evictionResponders: {type: "[EvictionResponder]", idle: evictions have no responders}
@@ -25,18 +25,18 @@ types:
       hostIPC: {type: bool, doc: "Use the node's IPC.", idle: WebAssembly pods have no processes}
       hostNetwork: {type: bool, doc: "Use the node's network.", idle: "use a Service, or a hostPort with the capability SOCKETS"}
       hostPID: {type: bool, doc: Use the node's PID namespace., idle: WebAssembly pods have no processes}
-      hostUsers: {type: bool, doc: No effect.}
+      hostUsers: {type: bool, idle: WebAssembly pods have no processes, idle_unless: [true]}
       hostname: {type: string, doc: Hostname of the pod.}
       hostnameOverride: {type: string, idle: "set spec.hostname instead"}
       imagePullSecrets: {type: "[LocalObjectReference]", merge: name, doc: "Registry credentials for oci:// images."}
       initContainers: {type: "[Container]", merge: name, doc: "Containers that run before the others, one at a time, each to completion."}
       nodeName: {type: string, doc: "Node that runs the pod. If empty, the scheduler chooses one. A migration sets it to the target."}
       nodeSelector: {type: "{string}", atomic: true, doc: Labels that the node must have. A migration adds its target's nodeSelector to these.}
-      os: {type: PodOS, doc: Operating system that the pod needs. No effect.}
+      os: {type: PodOS, doc: Operating system that the pod needs., idle: modules need no operating system}
       overhead: {type: "{quantity}", doc: Resources that the pod uses beyond its containers'.}
-      preemptionPolicy: {type: string, doc: Whether it may preempt other pods., idle: pods are never preempted, idle_unless: PreemptLowerPriority}
-      priority: {type: int32, doc: Priority of the pod; higher is scheduled first.}
-      priorityClassName: {type: string, doc: Name of the PriorityClass., idle: pods are never preempted}
+      preemptionPolicy: {type: string, doc: Whether it may preempt other pods., idle: pods have no priorities, idle_unless: [PreemptLowerPriority]}
+      priority: {type: int32, doc: Priority of the pod., idle: pods have no priorities}
+      priorityClassName: {type: string, doc: Name of the PriorityClass., idle: pods have no priorities}
       readinessGates: {type: "[PodReadinessGate]", doc: Extra conditions that must be True for the pod to be Ready.}
       resourceClaims: {type: "[PodResourceClaim]", merge: name, retain: true, idle: "Dynamic Resource Allocation is not supported"}
       resources: {type: ResourceRequirements, doc: Resources of the pod as a whole., idle: "set resources on each container"}
@@ -50,10 +50,10 @@ types:
       serviceAccountName: {type: string, doc: The ServiceAccount as which the pod calls the API server.}
       setHostnameAsFQDN: {type: bool, idle: "pods have no DNS names"}
       shareProcessNamespace: {type: bool, idle: WebAssembly pods have no processes}
-      subdomain: {type: string, doc: Subdomain of the pod.}
+      subdomain: {type: string, doc: Subdomain of the pod., partly: "Endpoints list the hostname, but pods have no DNS names"}
       terminationGracePeriodSeconds: {type: int64, doc: "Grace period of a running call when the pod is deleted, 30 by default."}
       tolerations: {type: "[Toleration]", doc: Taints that the pod tolerates. Nodes that are not ready or not reachable are tolerated for 300 s by default.}
-      topologySpreadConstraints: {type: "[TopologySpreadConstraint]", merge: topologyKey, keys: [topologyKey, whenUnsatisfiable], doc: How pods spread over nodes., idle: "pods of one owner are spread over the nodes anyway"}
+      topologySpreadConstraints: {type: "[TopologySpreadConstraint]", merge: topologyKey, keys: [topologyKey, whenUnsatisfiable], doc: How pods spread over nodes., idle: "the scheduler only prefers to spread one owner's pods; podAntiAffinity can require it"}
       volumes: {type: "[Volume]", merge: name, retain: true, doc: Volumes that containers may mount.}
   Affinity:
     doc: Rules on where the pod may run.
@@ -77,7 +77,7 @@ types:
       readinessProbe: {type: Probe, doc: The pod is not Ready while this probe fails.}
       resizePolicy: {type: "[ContainerResizePolicy]", idle: changing resources restarts the container}
       resources: {type: ResourceRequirements, doc: "Resource requests and limits. limits.memory caps linear memory in bytes, also below a 64 KiB page."}
-      restartPolicy: {type: string, doc: "Not used: init containers exit before the others start."}
+      restartPolicy: {type: string, doc: "Refused: init containers exit before the others start."}
       restartPolicyRules: {type: "[ContainerRestartRule]", idle: "the pod's restartPolicy applies"}
       securityContext: {type: SecurityContext, doc: Privileges of the container; capabilities grant hardware.}
       startupProbe: {type: Probe, doc: The other probes start after this one succeeds.}
@@ -127,8 +127,8 @@ types:
   ResourceRequirements:
     doc: Resource requests and limits.
     fields:
-      claims: {type: "[ResourceClaim]", keys: [name], doc: Not used.}
-      limits: {type: "{quantity}", doc: "Resource limits: memory in bytes, cpu, hardware.kube32.io/ and esp32.io/ resources."}
+      claims: {type: "[ResourceClaim]", keys: [name], idle: "Dynamic Resource Allocation is not supported"}
+      limits: {type: "{quantity}", doc: "Resource limits: memory in bytes, hardware.kube32.io/ and esp32.io/ resources. A cpu limit is the default request, and does not throttle the pod."}
       requests: {type: "{quantity}", doc: What the node must have free. Defaults to the limits.}
   PodSchedulingGate:
     fields:
@@ -139,25 +139,25 @@ types:
   PodSecurityContext:
     doc: Privileges of all containers of the pod.
     fields:
-      appArmorProfile: {type: AppArmorProfile, doc: "No effect: WebAssembly pods have no processes."}
-      fsGroup: {type: int64, doc: "No effect: WebAssembly pods have no processes."}
-      fsGroupChangePolicy: {type: string, doc: "No effect: WebAssembly pods have no processes."}
-      runAsGroup: {type: int64, doc: "No effect: WebAssembly pods have no processes."}
-      runAsNonRoot: {type: bool, doc: "No effect: WebAssembly pods have no processes."}
-      runAsUser: {type: int64, doc: "No effect: WebAssembly pods have no processes."}
-      seLinuxChangePolicy: {type: string, doc: "No effect: WebAssembly pods have no processes."}
-      seLinuxOptions: {type: SELinuxOptions, doc: "No effect: WebAssembly pods have no processes."}
-      seccompProfile: {type: SeccompProfile, doc: "No effect: WebAssembly pods have no processes."}
-      supplementalGroups: {type: "[int64]", doc: "No effect: WebAssembly pods have no processes."}
-      supplementalGroupsPolicy: {type: string, doc: "No effect: WebAssembly pods have no processes."}
+      appArmorProfile: {type: AppArmorProfile, idle: WebAssembly pods have no processes, idle_unless: [{type: RuntimeDefault}]}
+      fsGroup: {type: int64, idle: files have no modes or owners}
+      fsGroupChangePolicy: {type: string, idle: files have no modes or owners}
+      runAsGroup: {type: int64, idle: WebAssembly pods have no processes}
+      runAsNonRoot: {type: bool, idle: WebAssembly pods have no processes, idle_unless: [true]}
+      runAsUser: {type: int64, idle: WebAssembly pods have no processes}
+      seLinuxChangePolicy: {type: string, idle: WebAssembly pods have no processes}
+      seLinuxOptions: {type: SELinuxOptions, idle: WebAssembly pods have no processes}
+      seccompProfile: {type: SeccompProfile, idle: WebAssembly pods have no processes, idle_unless: [{type: RuntimeDefault}]}
+      supplementalGroups: {type: "[int64]", idle: WebAssembly pods have no processes}
+      supplementalGroupsPolicy: {type: string, idle: WebAssembly pods have no processes}
       sysctls: {type: "[Sysctl]", idle: WebAssembly pods have no processes}
-      windowsOptions: {type: WindowsSecurityContextOptions, doc: "No effect: WebAssembly pods have no processes."}
+      windowsOptions: {type: WindowsSecurityContextOptions, idle: WebAssembly pods have no processes}
   Toleration:
     doc: A taint that the pod tolerates.
     fields:
       effect: {type: string, enum: [NoSchedule, PreferNoSchedule, NoExecute], doc: Effect of the taint; empty for all.}
       key: {type: string, doc: Key of the taint; empty with Exists tolerates all.}
-      operator: {type: string, enum: [Exists, Equal, Lt, Gt], doc: Exists or Equal (default).}
+      operator: {type: string, enum: [Exists, Equal, Lt, Gt], doc: Exists or Equal (default)., partly: Lt and Gt are treated as Equal, idle_unless: [Equal, Exists]}
       tolerationSeconds: {type: int64, doc: Seconds for which a NoExecute taint is tolerated; forever if unset.}
       value: {type: string, doc: Value of the taint.}
   TopologySpreadConstraint:
@@ -220,7 +220,7 @@ types:
     doc: "A port that the container declares. HTTP requests come through proxies, and only a hostPort listens on the network."
     fields:
       containerPort: {type: "int32!", doc: Number of the port.}
-      hostIP: {type: string, idle: "use a Service of type NodePort"}
+      hostIP: {type: string, idle: "use a Service of type NodePort", idle_unless: [0.0.0.0]}
       hostPort: {type: int32, idle_without: the capability SOCKETS, doc: "Port of the node, whose peers the container accepts at containerPort.",
                  idle: "use a Service of type NodePort"}
       name: {type: string, doc: "Name of the port, for Services and probes."}
@@ -237,18 +237,18 @@ types:
   SecurityContext:
     doc: Privileges of the container.
     fields:
-      allowPrivilegeEscalation: {type: bool, doc: "No effect: WebAssembly pods have no processes."}
-      appArmorProfile: {type: AppArmorProfile, doc: "No effect: WebAssembly pods have no processes."}
+      allowPrivilegeEscalation: {type: bool, idle: WebAssembly pods have no processes}
+      appArmorProfile: {type: AppArmorProfile, idle: WebAssembly pods have no processes, idle_unless: [{type: RuntimeDefault}]}
       capabilities: {type: Capabilities, doc: Capabilities to grant.}
       privileged: {type: bool, idle: WebAssembly pods have no processes}
-      procMount: {type: string, doc: "No effect: WebAssembly pods have no processes."}
-      readOnlyRootFilesystem: {type: bool, doc: "No effect: WebAssembly pods have no processes."}
-      runAsGroup: {type: int64, doc: "No effect: WebAssembly pods have no processes."}
-      runAsNonRoot: {type: bool, doc: "No effect: WebAssembly pods have no processes."}
-      runAsUser: {type: int64, doc: "No effect: WebAssembly pods have no processes."}
-      seLinuxOptions: {type: SELinuxOptions, doc: "No effect: WebAssembly pods have no processes."}
-      seccompProfile: {type: SeccompProfile, doc: "No effect: WebAssembly pods have no processes."}
-      windowsOptions: {type: WindowsSecurityContextOptions, doc: "No effect: WebAssembly pods have no processes."}
+      procMount: {type: string, idle: WebAssembly pods have no processes, idle_unless: [Default]}
+      readOnlyRootFilesystem: {type: bool, idle: pods have only their volumes, idle_unless: [true]}
+      runAsGroup: {type: int64, idle: WebAssembly pods have no processes}
+      runAsNonRoot: {type: bool, idle: WebAssembly pods have no processes, idle_unless: [true]}
+      runAsUser: {type: int64, idle: WebAssembly pods have no processes}
+      seLinuxOptions: {type: SELinuxOptions, idle: WebAssembly pods have no processes}
+      seccompProfile: {type: SeccompProfile, idle: WebAssembly pods have no processes, idle_unless: [{type: RuntimeDefault}]}
+      windowsOptions: {type: WindowsSecurityContextOptions, idle: WebAssembly pods have no processes}
   VolumeDevice:
     doc: A raw block device in the container.
     fields:
@@ -257,12 +257,12 @@ types:
   VolumeMount:
     doc: Where a volume appears in the container.
     fields:
-      bindMountOptions: {type: "[string]", doc: No effect.}
+      bindMountOptions: {type: "[string]", idle: volumes are not mounted file systems}
       mountPath: {type: "string!", doc: Path in the container.}
-      mountPropagation: {type: string, idle: "mounts do not propagate"}
+      mountPropagation: {type: string, idle: volumes are not mounted file systems, idle_unless: [None]}
       name: {type: "string!", doc: The volume.}
       readOnly: {type: bool, doc: Whether it is read only.}
-      recursiveReadOnly: {type: string, doc: No effect.}
+      recursiveReadOnly: {type: string, idle: volumes are not mounted file systems, idle_unless: [Disabled]}
       subPath: {type: string, doc: Path in the volume.}
       subPathExpr: {type: string, doc: "Path in the volume, with variables."}
   PodDNSConfigOption:
@@ -316,9 +316,9 @@ types:
     doc: Selects pods and the topology in which to be near or away from them.
     fields:
       labelSelector: {type: LabelSelector, doc: Labels of the other pods.}
-      matchLabelKeys: {type: "[string]", doc: Labels of the pod that the others share.}
-      mismatchLabelKeys: {type: "[string]", doc: Labels of the pod that the others do not share.}
-      namespaceSelector: {type: LabelSelector, doc: "Namespaces of the other pods, by labels."}
+      matchLabelKeys: {type: "[string]", doc: Labels of the pod that the others share., idle: put the labels in labelSelector}
+      mismatchLabelKeys: {type: "[string]", doc: Labels of the pod that the others do not share., idle: put the labels in labelSelector}
+      namespaceSelector: {type: LabelSelector, doc: "Namespaces of the other pods, by labels.", partly: it selects every namespace}
       namespaces: {type: "[string]", doc: Namespaces of the other pods.}
       topologyKey: {type: "string!", doc: The node label whose values are the topology domains.}
   EnvVarSource:
@@ -326,7 +326,7 @@ types:
     fields:
       configMapKeyRef: {type: ConfigMapKeySelector, doc: A key of a ConfigMap.}
       fieldRef: {type: ObjectFieldSelector, doc: "A field of the pod, such as metadata.name or spec.nodeName."}
-      fileKeyRef: {type: FileKeySelector, doc: Not supported.}
+      fileKeyRef: {type: FileKeySelector, idle: "the container cannot start; use configMapKeyRef"}
       resourceFieldRef: {type: ResourceFieldSelector, doc: A resource of the container.}
       secretKeyRef: {type: SecretKeySelector, doc: A key of a Secret.}
   ConfigMapEnvSource:
@@ -342,7 +342,7 @@ types:
       exec: {type: ExecAction, doc: A command to run., idle: "modules have no commands"}
       httpGet: {type: HTTPGetAction, doc: An HTTP request to the pod or a Service.}
       sleep: {type: SleepAction, doc: A pause.}
-      tcpSocket: {type: TCPSocketAction, doc: Not used.}
+      tcpSocket: {type: TCPSocketAction, idle: use httpGet or sleep}
   ExecAction:
     fields:
       command: {type: "[string]", doc: The command.}
@@ -357,11 +357,11 @@ types:
       httpHeaders: {type: "[HTTPHeader]", doc: Custom headers.}
       path: {type: string, doc: "The path, / by default."}
       port: {type: "int-or-string!", doc: A port by number or name.}
-      protocol: {type: string, doc: Not used.}
-      scheme: {type: string, doc: HTTP or HTTPS., idle: "the node calls the pod directly, without TLS", idle_unless: HTTP}
+      protocol: {type: string, idle: "the node calls the pod directly, without TLS", idle_unless: [HTTP1]}
+      scheme: {type: string, doc: HTTP or HTTPS., idle: "the node calls the pod directly, without TLS", idle_unless: [HTTP]}
   TCPSocketAction:
     fields:
-      host: {type: string, doc: No effect.}
+      host: {type: string, idle: "the node calls the pod directly, without TLS"}
       port: {type: "int-or-string!", doc: A port by number or name.}
   ContainerRestartRuleOnExitCodes:
     fields:
@@ -371,7 +371,7 @@ types:
     doc: "Capabilities to add or to drop. Kube32 supports DISPLAY, KEYBOARD, SPEAKER, SD and CHIP_TEMP; a pod with one of them cannot migrate."
     fields:
       add: {type: "[string]", doc: "Capabilities to grant: DISPLAY, KEYBOARD, SPEAKER, SD or CHIP_TEMP. Each prevents migration."}
-      drop: {type: "[string]", doc: "No effect: only add grants capabilities."}
+      drop: {type: "[string]", idle: only add grants capabilities, idle_unless: [[ALL]]}
   NodeSelectorTerm:
     atomic: true
     doc: Requirements that must all match.

@@ -17,9 +17,9 @@ types:
       clusterIPs: {type: "[string]", list: atomic, doc: "clusterIP, as a list."}
       externalIPs: {type: "[string]", list: atomic, doc: External addresses. Kube32 does not listen on them., idle: "use a Service of type NodePort"}
       externalName: {type: string, doc: The DNS name that a Service of type ExternalName refers to., idle: "pods call outside hosts by their own names"}
-      externalTrafficPolicy: {type: string, enum: [Cluster, Local], doc: Whether a NodePort sends requests to pods of other nodes., idle: "every Ready pod may get the request", idle_unless: Cluster}
+      externalTrafficPolicy: {type: string, enum: [Cluster, Local], doc: Whether a NodePort sends requests to pods of other nodes., idle: "every Ready pod may get the request", idle_unless: [Cluster]}
       healthCheckNodePort: {type: int32, idle: there is no load balancer to check it}
-      internalTrafficPolicy: {type: string, enum: [Cluster, Local], doc: Whether requests from inside go to pods of other nodes., idle: "every Ready pod may get the request", idle_unless: Cluster}
+      internalTrafficPolicy: {type: string, enum: [Cluster, Local], doc: Whether requests from inside go to pods of other nodes., idle: "every Ready pod may get the request", idle_unless: [Cluster]}
       ipFamilies: {type: "[string]", list: atomic, doc: IPv4.}
       ipFamilyPolicy: {type: string, enum: [SingleStack, PreferDualStack, RequireDualStack], doc: SingleStack.}
       loadBalancerClass: {type: string, doc: The implementation of the load balancer.}
@@ -39,7 +39,7 @@ types:
       name: {type: string, doc: "Name of the port; needed when there are several."}
       nodePort: {type: int32, doc: "Port on every node, 30000 to 32767; allocated by the server if unset."}
       port: {type: "int32!", doc: The port of the Service.}
-      protocol: {type: string, enum: [TCP, UDP, SCTP], doc: "TCP, the default.", idle: pods are reached only over TCP, idle_unless: TCP}
+      protocol: {type: string, enum: [TCP, UDP, SCTP], doc: "TCP, the default.", idle: pods are reached only over TCP, idle_unless: [TCP]}
       targetPort: {type: int-or-string, doc: "Port of the pods, by number or by name."}
   SessionAffinityConfig:
     doc: How long an affinity lasts.
@@ -48,7 +48,7 @@ types:
   ClientIPConfig:
     doc: Session affinity by client IP.
     fields:
-      timeoutSeconds: {type: int32, doc: Duration in seconds.}
+      timeoutSeconds: {type: int32, doc: Duration in seconds., idle: a client's address always selects the same pod, idle_unless: [10800]}
   ServiceStatus:
     doc: Where the Service is reached from outside.
     fields:
@@ -107,8 +107,8 @@ types:
       kind: {type: string, doc: Kind of the object.}
       metadata: {type: ObjectMeta, doc: Standard object metadata.}
       automountServiceAccountToken: {type: bool, doc: Whether a token is mounted into its pods.}
-      imagePullSecrets: {type: "[LocalObjectReference]", list: atomic, doc: Not applied to pods. Name the Secrets in the pod.}
-      secrets: {type: "[ObjectReference]", merge: name, doc: Secrets that its pods may use.}
+      imagePullSecrets: {type: "[LocalObjectReference]", list: atomic, idle: set it in the pod}
+      secrets: {type: "[ObjectReference]", merge: name, doc: Secrets that its pods may use., idle: a pod can mount every Secret of its namespace}
   PersistentVolumeClaim:
     doc: A claim on the storage of a node.
     fields:

@@ -4,38 +4,38 @@ types:
   Volume:
     doc: "A set of files that containers mount. Kube32 supports configMap, secret, projected, downwardAPI, emptyDir and node storage, which prevents migration."
     fields:
-      awsElasticBlockStore: {type: AWSElasticBlockStoreVolumeSource, doc: Not supported.}
-      azureDisk: {type: AzureDiskVolumeSource, doc: Not supported.}
-      azureFile: {type: AzureFileVolumeSource, doc: Not supported.}
-      cephfs: {type: CephFSVolumeSource, doc: Not supported.}
-      cinder: {type: CinderVolumeSource, doc: Not supported.}
+      awsElasticBlockStore: {type: AWSElasticBlockStoreVolumeSource, idle: a container that mounts this type of volume cannot start}
+      azureDisk: {type: AzureDiskVolumeSource, idle: a container that mounts this type of volume cannot start}
+      azureFile: {type: AzureFileVolumeSource, idle: a container that mounts this type of volume cannot start}
+      cephfs: {type: CephFSVolumeSource, idle: a container that mounts this type of volume cannot start}
+      cinder: {type: CinderVolumeSource, idle: a container that mounts this type of volume cannot start}
       configMap: {type: ConfigMapVolumeSource, doc: "A ConfigMap's keys as read-only files."}
       csi: {type: CSIVolumeSource, doc: A volume of the driver kube32.io/sd.}
       downwardAPI: {type: DownwardAPIVolumeSource, doc: Fields of the pod as files.}
       emptyDir: {type: EmptyDirVolumeSource, doc: Writable files that are deleted with the pod.}
       ephemeral: {type: EphemeralVolumeSource, doc: A claim that is created and deleted with the pod.}
-      fc: {type: FCVolumeSource, doc: Not supported.}
+      fc: {type: FCVolumeSource, idle: a container that mounts this type of volume cannot start}
       flexVolume: {type: FlexVolumeSource, doc: A volume of the driver kube32.io/sd.}
-      flocker: {type: FlockerVolumeSource, doc: Not supported.}
-      gcePersistentDisk: {type: GCEPersistentDiskVolumeSource, doc: Not supported.}
-      gitRepo: {type: GitRepoVolumeSource, doc: Not supported.}
-      glusterfs: {type: GlusterfsVolumeSource, doc: Not supported.}
-      hostPath: {type: HostPathVolumeSource, doc: Not supported.}
-      image: {type: ImageVolumeSource, doc: Not supported.}
-      iscsi: {type: ISCSIVolumeSource, doc: Not supported.}
+      flocker: {type: FlockerVolumeSource, idle: a container that mounts this type of volume cannot start}
+      gcePersistentDisk: {type: GCEPersistentDiskVolumeSource, idle: a container that mounts this type of volume cannot start}
+      gitRepo: {type: GitRepoVolumeSource, idle: a container that mounts this type of volume cannot start}
+      glusterfs: {type: GlusterfsVolumeSource, idle: a container that mounts this type of volume cannot start}
+      hostPath: {type: HostPathVolumeSource, idle: a container that mounts this type of volume cannot start}
+      image: {type: ImageVolumeSource, idle: a container that mounts this type of volume cannot start}
+      iscsi: {type: ISCSIVolumeSource, idle: a container that mounts this type of volume cannot start}
       kube32.io/sd: {type: SdVolumeSource, doc: "An alias for persistentVolumeClaim, which is how it is stored."}
       name: {type: "string!", doc: "Name of the volume, unique in the pod."}
-      nfs: {type: NFSVolumeSource, doc: Not supported.}
+      nfs: {type: NFSVolumeSource, idle: a container that mounts this type of volume cannot start}
       persistentVolumeClaim: {type: PersistentVolumeClaimVolumeSource, doc: A claim on node storage. The pod cannot migrate.}
-      photonPersistentDisk: {type: PhotonPersistentDiskVolumeSource, doc: Not supported.}
-      portworxVolume: {type: PortworxVolumeSource, doc: Not supported.}
+      photonPersistentDisk: {type: PhotonPersistentDiskVolumeSource, idle: a container that mounts this type of volume cannot start}
+      portworxVolume: {type: PortworxVolumeSource, idle: a container that mounts this type of volume cannot start}
       projected: {type: ProjectedVolumeSource, doc: Several sources in one volume.}
-      quobyte: {type: QuobyteVolumeSource, doc: Not supported.}
-      rbd: {type: RBDVolumeSource, doc: Not supported.}
-      scaleIO: {type: ScaleIOVolumeSource, doc: Not supported.}
+      quobyte: {type: QuobyteVolumeSource, idle: a container that mounts this type of volume cannot start}
+      rbd: {type: RBDVolumeSource, idle: a container that mounts this type of volume cannot start}
+      scaleIO: {type: ScaleIOVolumeSource, idle: a container that mounts this type of volume cannot start}
       secret: {type: SecretVolumeSource, doc: "A Secret's keys as read-only files."}
-      storageos: {type: StorageOSVolumeSource, doc: Not supported.}
-      vsphereVolume: {type: VsphereVirtualDiskVolumeSource, doc: Not supported.}
+      storageos: {type: StorageOSVolumeSource, idle: a container that mounts this type of volume cannot start}
+      vsphereVolume: {type: VsphereVirtualDiskVolumeSource, idle: a container that mounts this type of volume cannot start}
   SdVolumeSource:
     fields:
       claim: {type: "string!", doc: "Name of the claim: claimName of persistentVolumeClaim."}
@@ -75,28 +75,28 @@ types:
   ConfigMapVolumeSource:
     doc: "A ConfigMap's keys as read-only files."
     fields:
-      defaultMode: {type: int32, doc: Permissions of the files.}
-      defaultUser: {type: int64, doc: No effect.}
+      defaultMode: {type: int32, doc: Permissions of the files., idle: files have no modes or owners, idle_unless: [420]}
+      defaultUser: {type: int64, idle: files have no modes or owners}
       items: {type: "[KeyToPath]", doc: Keys and their paths; all keys if unset.}
       name: {type: string, doc: Name of the ConfigMap.}
       optional: {type: bool, doc: Whether it may be missing.}
   CSIVolumeSource:
     fields:
       driver: {type: "string!", doc: The driver.}
-      fsType: {type: string, doc: Not used.}
-      nodePublishSecretRef: {type: LocalObjectReference, doc: Not used.}
+      fsType: {type: string, idle: the driver kube32.io/sd has no settings}
+      nodePublishSecretRef: {type: LocalObjectReference, idle: the driver kube32.io/sd has no settings}
       readOnly: {type: bool, doc: Whether it is read only.}
-      volumeAttributes: {type: "{string}", doc: Settings of the driver.}
+      volumeAttributes: {type: "{string}", doc: Settings of the driver., idle: the driver kube32.io/sd has no settings}
   DownwardAPIVolumeSource:
     fields:
-      defaultMode: {type: int32, doc: Permissions of the files.}
-      defaultUser: {type: int64, doc: No effect.}
+      defaultMode: {type: int32, doc: Permissions of the files., idle: files have no modes or owners, idle_unless: [420]}
+      defaultUser: {type: int64, idle: files have no modes or owners}
       items: {type: "[DownwardAPIVolumeFile]", doc: The files.}
   EmptyDirVolumeSource:
     doc: Writable files that are deleted with the pod.
     fields:
-      medium: {type: string, doc: No effect.}
-      mode: {type: int32, doc: No effect.}
+      medium: {type: string, idle: the node chooses the medium}
+      mode: {type: int32, idle: files have no modes or owners}
       sizeLimit: {type: quantity, doc: Maximum size of the volume.}
   EphemeralVolumeSource:
     fields:
@@ -111,10 +111,10 @@ types:
   FlexVolumeSource:
     fields:
       driver: {type: "string!", doc: The driver.}
-      fsType: {type: string, doc: Not used.}
-      options: {type: "{string}", doc: Settings of the driver.}
+      fsType: {type: string, idle: the driver kube32.io/sd has no settings}
+      options: {type: "{string}", doc: Settings of the driver., idle: the driver kube32.io/sd has no settings}
       readOnly: {type: bool, doc: Whether it is read only.}
-      secretRef: {type: LocalObjectReference, doc: Not used.}
+      secretRef: {type: LocalObjectReference, idle: the driver kube32.io/sd has no settings}
   FlockerVolumeSource:
     fields:
       datasetName: {type: string, doc: Not supported.}
@@ -176,8 +176,8 @@ types:
       volumeID: {type: "string!", doc: Not supported.}
   ProjectedVolumeSource:
     fields:
-      defaultMode: {type: int32, doc: Permissions of the files.}
-      defaultUser: {type: int64, doc: No effect.}
+      defaultMode: {type: int32, doc: Permissions of the files., idle: files have no modes or owners, idle_unless: [420]}
+      defaultUser: {type: int64, idle: files have no modes or owners}
       sources: {type: "[VolumeProjection]", doc: The sources.}
   QuobyteVolumeSource:
     fields:
@@ -212,8 +212,8 @@ types:
   SecretVolumeSource:
     doc: "A Secret's keys as read-only files."
     fields:
-      defaultMode: {type: int32, doc: Permissions of the files.}
-      defaultUser: {type: int64, doc: No effect.}
+      defaultMode: {type: int32, doc: Permissions of the files., idle: files have no modes or owners, idle_unless: [420]}
+      defaultUser: {type: int64, idle: files have no modes or owners}
       items: {type: "[KeyToPath]", doc: Keys and their paths; all keys if unset.}
       optional: {type: bool, doc: Whether it may be missing.}
       secretName: {type: string, doc: Name of the Secret.}
@@ -234,16 +234,16 @@ types:
     doc: Puts one key at a path.
     fields:
       key: {type: "string!", doc: The key.}
-      mode: {type: int32, doc: Permissions of the file.}
+      mode: {type: int32, doc: Permissions of the file., idle: files have no modes or owners}
       path: {type: "string!", doc: Path of the file in the volume.}
-      user: {type: int64, doc: No effect.}
+      user: {type: int64, idle: files have no modes or owners}
   DownwardAPIVolumeFile:
     fields:
       fieldRef: {type: ObjectFieldSelector, doc: A field of the pod.}
-      mode: {type: int32, doc: Permissions of the file.}
+      mode: {type: int32, doc: Permissions of the file., idle: files have no modes or owners}
       path: {type: "string!", doc: Path of the file in the volume.}
       resourceFieldRef: {type: ResourceFieldSelector, doc: A request or limit of a container.}
-      user: {type: int64, doc: No effect.}
+      user: {type: int64, idle: files have no modes or owners}
   PersistentVolumeClaimTemplate:
     fields:
       metadata: {type: ObjectMeta, doc: Standard object metadata.}
@@ -259,13 +259,13 @@ types:
   PersistentVolumeClaimSpec:
     fields:
       accessModes: {type: "[string]", doc: "ReadWriteOnce, ReadOnlyMany, ReadWriteMany or ReadWriteOncePod."}
-      dataSource: {type: TypedLocalObjectReference, doc: Not used.}
-      dataSourceRef: {type: TypedObjectReference, doc: Not used.}
+      dataSource: {type: TypedLocalObjectReference, doc: "The volume's initial content. Refused for a node's storage, which starts empty.", partly: only an external controller reads it}
+      dataSourceRef: {type: TypedObjectReference, doc: "The volume's initial content. Refused for a node's storage, which starts empty.", partly: only an external controller reads it}
       resources: {type: VolumeResourceRequirements, doc: The requested storage size.}
-      selector: {type: LabelSelector, doc: Not used.}
+      selector: {type: LabelSelector, partly: only an external controller reads it}
       storageClassName: {type: string, doc: "kube32-node for a node's own storage, the default."}
-      volumeAttributesClassName: {type: string, doc: Not used.}
-      volumeMode: {type: string, doc: Filesystem.}
+      volumeAttributesClassName: {type: string, partly: only an external controller reads it}
+      volumeMode: {type: string, doc: Filesystem or Block., partly: only an external controller reads it, idle_unless: [Filesystem]}
       volumeName: {type: string, doc: The volume; set when the claim is bound.}
   ClusterTrustBundleProjection:
     fields:
@@ -303,7 +303,7 @@ types:
       audience: {type: string, doc: Intended audience of the token.}
       expirationSeconds: {type: int64, doc: "Lifetime in seconds, at least 600; 3600 by default."}
       path: {type: "string!", doc: Path of the file in the volume.}
-      user: {type: int64, doc: No effect.}
+      user: {type: int64, idle: files have no modes or owners}
   TypedLocalObjectReference:
     atomic: true
     fields:
@@ -318,5 +318,5 @@ types:
       namespace: {type: string, doc: Namespace of the object.}
   VolumeResourceRequirements:
     fields:
-      limits: {type: "{quantity}", doc: Not used.}
+      limits: {type: "{quantity}", partly: only an external controller reads it}
       requests: {type: "{quantity}", doc: The requested storage size.}

@@ -30,7 +30,7 @@ struct SchemaType {
 
 struct SchemaField {
     static constexpr uint8_t required_bit = 1, set_bit = 2, retain_keys_bit = 4, atomic_bit = 8,
-                             keeps_zero_bit = 16;
+                             keeps_zero_bit = 16, partial_bit = 32;
     uint16_t name_offset;
     SchemaType type;
     uint8_t details_index;
@@ -53,9 +53,11 @@ struct SchemaField {
     WordList map_keys() const;
     // Sorted; empty if any value is allowed.
     WordList allowed() const;
-    // Why the field has no effect, unless it has the value `idle_unless`. Empty if it has an effect.
+    // Why the field has no effect or, if `is_partial`, what its limited effect is. Empty for other fields.
     std::string_view idle() const;
-    std::string_view idle_unless() const;
+    bool is_partial() const { return flags & partial_bit; }
+    // The JSON texts of the values that get no warning.
+    WordList idle_unless() const;
 };
 
 // An object type.
