@@ -18,6 +18,7 @@ ALWAYS = (
     "*/test_released_*",
     "*/test_releases.py",
     "*/test_golden_*",
+    "*/test_no_ignored_field.py",
 )
 # So many consecutive rotations cover the medium and slow tiers, if each has the time for its part.
 ROTATIONS = 3
