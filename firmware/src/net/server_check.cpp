@@ -24,6 +24,7 @@ constexpr std::string_view pem_begin = "-----BEGIN CERTIFICATE-----";
 constexpr uint32_t date_flags = MBEDTLS_X509_BADCERT_EXPIRED | MBEDTLS_X509_BADCERT_FUTURE;
 constexpr uint32_t algorithm_flags =
     MBEDTLS_X509_BADCERT_BAD_MD | MBEDTLS_X509_BADCERT_BAD_PK | MBEDTLS_X509_BADCERT_BAD_KEY;
+constexpr uint32_t unenforced_flag = MBEDTLS_X509_BADCERT_OTHER;
 
 std::string_view text_in(const mbedtls_x509_buf &buffer) {
     return as_text({buffer.p, buffer.len});
@@ -82,11 +83,30 @@ bool has_board_key(const mbedtls_x509_crt &certificate) {
            contains(algorithm, MBEDTLS_OID_EC_GRP_SECP384R1 ""sv);
 }
 
-// Whether a handshake has failed because a certificate of the server could not be parsed.
-bool is_unsupported_certificate(int code) {
+// The flag for a handshake that has failed because a certificate of the server could not be parsed, or 0.
+uint32_t parsing_fault(int code) {
     const int high = -(-code & ~0x7F);
-    return high == MBEDTLS_ERR_PK_UNKNOWN_NAMED_CURVE || high == MBEDTLS_ERR_PK_UNKNOWN_PK_ALG ||
-           high == MBEDTLS_ERR_X509_INVALID_EXTENSIONS;
+    if (high == MBEDTLS_ERR_PK_UNKNOWN_NAMED_CURVE || high == MBEDTLS_ERR_PK_UNKNOWN_PK_ALG) {
+        return MBEDTLS_X509_BADCERT_BAD_KEY;
+    }
+    const bool is_extension =
+        high == MBEDTLS_ERR_X509_INVALID_EXTENSIONS || high == MBEDTLS_ERR_X509_FEATURE_UNAVAILABLE;
+    return is_extension ? unenforced_flag : 0;
+}
+
+// mbedTLS skips name constraints that are not critical, so it would trust their CA for every name.
+bool has_name_constraints(const mbedtls_x509_crt &certificate) {
+    return contains(text_in(certificate.v3_ext), "\x06\x03" MBEDTLS_OID_NAME_CONSTRAINTS);
+}
+
+// mbedTLS checks only the server's own extended key usage, and unlike OpenSSL it accepts "any" there.
+bool may_serve_tls(const mbedtls_x509_crt &certificate) {
+    for (const auto *usage = &certificate.ext_key_usage; usage != nullptr; usage = usage->next) {
+        if (text_in(usage->buf) == MBEDTLS_OID_SERVER_AUTH) {
+            return true;
+        }
+    }
+    return certificate.ext_key_usage.buf.p == nullptr;
 }
 
 int64_t unix_time_of(const mbedtls_x509_time &time) {
@@ -209,6 +229,8 @@ int ServerCheck::add_public_issuers(const mbedtls_x509_crt &certificate) {
 // What both passes do for each certificate of the chain.
 int ServerCheck::inspect(const mbedtls_x509_crt &certificate, int depth, uint32_t &flags) {
     flags = (flags & ~date_flags) | date_faults(certificate);
+    flags |= has_name_constraints(certificate) ? unenforced_flag : 0;
+    flags |= may_serve_tls(certificate) ? 0 : MBEDTLS_X509_BADCERT_EXT_KEY_USAGE;
 #if MBEDTLS_VERSION_MAJOR < 3
     if (depth == 0 && lists_address(certificate, server_name)) {
         flags &= ~uint32_t(MBEDTLS_X509_BADCERT_CN_MISMATCH);
@@ -269,8 +291,8 @@ void ServerCheck::note_outcome(const mbedtls_ssl_context &ssl, int code) {
         details.version = mbedtls_ssl_get_version(&ssl);
         return;
     }
-    const uint32_t flags = is_unsupported_certificate(code) ? uint32_t(MBEDTLS_X509_BADCERT_BAD_KEY)
-                                                            : mbedtls_ssl_get_verify_result(&ssl);
+    const uint32_t unparsed = parsing_fault(code);
+    const uint32_t flags = unparsed != 0 ? unparsed : mbedtls_ssl_get_verify_result(&ssl);
     if (verifies_ && flags != 0 && flags != UINT32_MAX) {
         details.error = MBEDTLS_ERR_X509_CERT_VERIFY_FAILED;
         details.verify_flags = flags;
@@ -297,6 +319,9 @@ std::string ServerCheck::cause() const {
     if ((flags & date_flags) != 0) {
         return filled((flags & MBEDTLS_X509_BADCERT_EXPIRED) != 0 ? text::tls::expired
                                                                   : text::tls::premature);
+    }
+    if ((flags & unenforced_flag) != 0) {
+        return filled(text::tls::unenforced);
     }
     const bool has_other_name = (flags & MBEDTLS_X509_BADCERT_CN_MISMATCH) != 0;
     return has_other_name ? words(text::tls::other_name, server_name) : filled(text::tls::invalid);

@@ -1,5 +1,6 @@
 """Certificates of servers and their CAs."""
 
+from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
 from ipaddress import ip_address
@@ -39,9 +40,12 @@ def authority(
     key: ec.EllipticCurvePrivateKey | None = None,
     days: tuple[int, int] = (-1, 1),
     path_length: int | None = None,
+    extensions: Sequence[x509.ExtensionType] = (),
 ) -> Party:
     """A CA, which is a root unless it has an issuer. `days` is its validity, counted from now."""
-    return _issue(name, issuer, key, days, x509.BasicConstraints(ca=True, path_length=path_length))
+    return _issue(
+        name, issuer, key, days, x509.BasicConstraints(ca=True, path_length=path_length), *extensions
+    )
 
 
 def server(
@@ -50,13 +54,17 @@ def server(
     *,
     key: ec.EllipticCurvePrivateKey | None = None,
     days: tuple[int, int] = (-1, 1),
+    extensions: Sequence[x509.ExtensionType] = (),
+    critical: Sequence[x509.ExtensionType] = (),
 ) -> Party:
     """For a host name or an address, which only its alternative names have."""
     try:
         entry: x509.GeneralName = x509.IPAddress(ip_address(name))
     except ValueError:
         entry = x509.DNSName(name)
-    return _issue("server", issuer, key, days, x509.SubjectAlternativeName([entry]))
+    return _issue(
+        "server", issuer, key, days, x509.SubjectAlternativeName([entry]), *extensions, critical=critical
+    )
 
 
 def _issue(
@@ -64,7 +72,8 @@ def _issue(
     issuer: Party | None,
     key: ec.EllipticCurvePrivateKey | None,
     days: tuple[int, int],
-    extension: x509.ExtensionType,
+    *extensions: x509.ExtensionType,
+    critical: Sequence[x509.ExtensionType] = (),
 ) -> Party:
     key = key or ec.generate_private_key(ec.SECP256R1())
     subject = x509.Name.from_rfc4514_string(f"CN={name}") if isinstance(name, str) else name
@@ -73,5 +82,6 @@ def _issue(
     builder = x509.CertificateBuilder(
         issuer_name, subject, key.public_key(), x509.random_serial_number(), start, end
     )
-    certificate = builder.add_extension(extension, critical=False).sign(issuer_key, hashes.SHA256())
-    return Party(certificate, key)
+    for extension in (*extensions, *critical):
+        builder = builder.add_extension(extension, critical=extension in critical)
+    return Party(builder.sign(issuer_key, hashes.SHA256()), key)

@@ -425,7 +425,7 @@ class Egress:
     def untrusted(self) -> str:
         """the certificate has expired, is for another name, or has no trusted root"""
     def no_tls(self) -> str:
-        """the TLS handshake failed; check that this port uses TLS. A board needs TLS 1.2, and an RSA, P-256 or P-384 key"""
+        """the TLS handshake failed; check that this port uses TLS. A board needs TLS 1.2, an RSA, P-256 or P-384 key, and no unknown critical extension"""
     def refused(self) -> str:
         """the connection was refused"""
     def unreachable(self) -> str:
@@ -757,7 +757,7 @@ class Mqtt:
     def unreachable(self, *, cause: object) -> str:
         """cannot reach the broker: {cause}"""
     def tls_failed(self) -> str:
-        """the TLS handshake with the broker failed; check that this port uses TLS. A board needs TLS 1.2, and an RSA, P-256 or P-384 key"""
+        """the TLS handshake with the broker failed; check that this port uses TLS. A board needs TLS 1.2, an RSA, P-256 or P-384 key, and no unknown critical extension"""
     def not_authorized(self) -> str:
         """the broker refused the username or password"""
     def refused(self, *, code: object) -> str:
@@ -1141,9 +1141,9 @@ class Tls:
     def unknown_root(self, *, remedy: object) -> str:
         """no known root has signed it; {remedy}"""
     def skipped_roots(self, *, cause: object) -> str:
-        """{cause}. Some given roots were skipped: a board needs RSA, P-256 or P-384 keys, and no critical name constraints"""
+        """{cause}. Some given roots were skipped: a board needs RSA, P-256 or P-384 keys, and no unknown critical extension"""
     def no_usable_root(self) -> str:
-        """no given root is usable; give certificates in PEM. A board needs RSA, P-256 or P-384 keys, and no critical name constraints"""
+        """no given root is usable; give certificates in PEM. A board needs RSA, P-256 or P-384 keys, and no unknown critical extension"""
     def expired(self) -> str:
         """it or an issuer has expired; renew it, or correct the node's clock"""
     def premature(self) -> str:
@@ -1152,6 +1152,10 @@ class Tls:
         """it is not for the name {host}; connect by a name that it lists"""
     def unsupported(self) -> str:
         """its chain needs SHA-256 or better, and keys of RSA-2048 or better, P-256 or P-384; issue it again"""
+    def unenforced(self) -> str:
+        """its chain has name constraints or a critical extension, which a board cannot enforce; use a chain without them"""
+    def constrained(self) -> str:
+        """the name constraints of an issuer exclude one of its names; issue it again for names that they permit"""
     def invalid(self) -> str:
         """it or an issuer may not be used for this purpose; issue it again for a TLS server"""
     def program_root(self) -> str:

@@ -16,15 +16,20 @@ from kube32.contract.data import load
 _BEGIN = b"-----BEGIN CERTIFICATE-----"
 _END = b"-----END CERTIFICATE-----"
 _SEQUENCE, _VERSION, _EXTENSIONS = 0x30, 0xA0, 0xA3
-_CRITICAL = bytes.fromhex("0101ff")
+_TRUE = bytes.fromhex("0101ff")
 # The AlgorithmIdentifiers of RSA, P-256 and P-384.
 _BOARD_KEYS = (
     bytes.fromhex("300d 06092a864886f70d010101 0500"),
     bytes.fromhex("3013 06072a8648ce3d0201 06082a8648ce3d030107"),
     bytes.fromhex("3010 06072a8648ce3d0201 06052b81040022"),
 )
-# Key usage, alternative names, basic constraints, policies and extended key usage.
-_BOARD_EXTENSIONS = tuple(bytes.fromhex(f"0603551d{number}") for number in ("0f", "11", "13", "20", "25"))
+_KEY_USAGE, _NAMES, _BASIC_CONSTRAINTS, _NAME_CONSTRAINTS, _POLICIES, _EXTENDED_USAGE = (
+    bytes.fromhex(f"0603551d{number}") for number in ("0f", "11", "13", "1e", "20", "25")
+)
+_BOARD_EXTENSIONS = (_KEY_USAGE, _NAMES, _BASIC_CONSTRAINTS, _POLICIES, _EXTENDED_USAGE)
+_ANY_POLICY = bytes.fromhex("0604551d2000")
+_SERVER_AUTH = bytes.fromhex("06082b06010505070301")
+_DIGITAL_SIGNATURE = 0x80
 
 
 @dataclass(frozen=True, slots=True)
@@ -55,8 +60,39 @@ class Certificate:
     @property
     def suits_board(self) -> bool:
         """Whether a chip's mbedTLS can parse it."""
-        critical = [parts[0] for parts in map(members, self.extensions) if _CRITICAL in parts]
+        critical = [parts[0] for parts in map(members, self.extensions) if _TRUE in parts]
+        if _POLICIES in critical:
+            policies = members(self._extension(_POLICIES))
+            if any(members(policy)[:1] != [_ANY_POLICY] for policy in policies):
+                return False
         return self.has_board_key and all(name in _BOARD_EXTENSIONS for name in critical)
+
+    @property
+    def has_name_constraints(self) -> bool:
+        return bool(self._extension(_NAME_CONSTRAINTS))
+
+    @property
+    def may_issue(self) -> bool:
+        """Whether it has the CA flag. A root of version 1 has no extensions, and needs no flag."""
+        constraints = self._extension(_BASIC_CONSTRAINTS)
+        return _TRUE in members(constraints) if constraints else not self.extensions
+
+    @property
+    def may_serve_tls(self) -> bool:
+        usages = self._extension(_EXTENDED_USAGE)
+        return not usages or _SERVER_AUTH in members(usages)
+
+    @property
+    def may_sign_handshakes(self) -> bool:
+        bits = self._extension(_KEY_USAGE)
+        return not bits or any(first & _DIGITAL_SIGNATURE for first in bits[3:4])
+
+    def _extension(self, name: bytes) -> bytes:
+        """Returns the value of an extension in DER, or b"" if the certificate lacks it."""
+        for parts in map(members, self.extensions):
+            if parts[:1] == [name]:
+                return parts[-1][_header_bytes(parts[-1]) :]
+        return b""
 
 
 def members(der: bytes) -> list[bytes]:

@@ -1,7 +1,7 @@
 """The simulator's TLS client for servers outside the cluster.
 
-A simulated board gives the firmware's verdict (net/server_check.cpp). A node with the profile `laptop` also trusts the
-system's roots, and takes every key and TLS version that OpenSSL takes.
+A simulated board gives the firmware's verdict (net/server_check.cpp). Any other node also trusts the system's
+roots, enforces name constraints, and takes every key and TLS version that OpenSSL takes.
 """
 
 import ssl
@@ -25,6 +25,7 @@ class Fault(IntFlag):
     NOT_TRUSTED = 0x8
     OTHER = 0x100
     FUTURE = 0x200
+    KEY_USAGE = 0x800
     PURPOSE = 0x1000
     BAD_HASH = 0x4000
     BAD_KEY = 0x10000
@@ -39,6 +40,7 @@ _FAULTS = {
     **dict.fromkeys((66, 67), Fault.BAD_KEY),
     **dict.fromkeys((2, 7, 18, 19, 20, 21, 24, 25, 32, 79), Fault.NOT_TRUSTED),
 }
+_NAME_CONSTRAINT_ERRORS = (47, 48, 49, 51, 52, 53)
 
 
 class Refusal(ssl.SSLCertVerificationError):
@@ -75,33 +77,42 @@ class OutsideContext(ssl.SSLContext):
     uses_public_roots = False
     has_skipped_roots = False
     remedy = ""
+    roots: frozenset[bytes] = frozenset()
 
     def add_root(self, der: bytes) -> bool:
         """Returns whether it is usable."""
         with suppress(ValueError, ssl.SSLError):
             if Certificate.read(der).suits_board or not self.is_board:
                 self.load_verify_locations(cadata=der)
+                self.roots |= {der}
                 return True
         self.has_skipped_roots = True
         return False
 
     def check(self, session: ssl.SSLObject | ssl.SSLSocket, handshake: Callable[[], None]) -> None:
         """Continues the handshake, and adds the firmware's checks before any data can pass."""
-        fault = Fault(0)
+        fault, cause = Fault(0), ""
         try:
             handshake()
         except ssl.SSLCertVerificationError as error:
             fault = _FAULTS.get(error.verify_code, Fault.OTHER)
+            if error.verify_code in _NAME_CONSTRAINT_ERRORS:
+                cause = text.tls.unenforced() if self.is_board else text.tls.constrained()
         verifies = self.verify_mode != ssl.CERT_NONE
         sent = [*map(Certificate.read, session.get_unverified_chain())] if self.is_board else []
         if not all(certificate.suits_board for certificate in sent):
             if not (verifies and sent[0].has_board_key):
                 raise _handshake_failure()
-            fault = Fault.BAD_KEY
+            has_board_keys = all(certificate.has_board_key for certificate in sent)
+            fault, cause = (Fault.OTHER, text.tls.unenforced()) if has_board_keys else (Fault.BAD_KEY, "")
+        if verifies and self.is_board and not fault:
+            fault = self._fault_on_board(session.get_verified_chain())
+            cause = text.tls.unenforced() if fault == Fault.OTHER else ""
         if verifies and not fault:
-            fault = self._fault_of_verified(session)
+            fault = self._fault_of_name(session)
         if fault:
-            refusal = Refusal(1, text.tls.refused(cause=self._cause(fault, session.server_hostname)))
+            cause = cause or self._cause(fault, session.server_hostname)
+            refusal = Refusal(1, text.tls.refused(cause=cause))
             refusal.fault = fault
             raise refusal
 
@@ -110,13 +121,21 @@ class OutsideContext(ssl.SSLContext):
         omitted = public_roots().values() if self.is_board and self.uses_public_roots else ()
         return [der for der in session.get_verified_chain() if der not in omitted]
 
-    def _fault_of_verified(self, session: ssl.SSLObject | ssl.SSLSocket) -> Fault:
+    def _fault_on_board(self, verified: list[bytes]) -> Fault:
+        """Returns why the firmware refuses a chain that OpenSSL has accepted, or no fault."""
+        own, *issuers = chain = [*map(Certificate.read, verified)]
+        # mbedTLS takes a server's certificate as a root only if it is self-signed.
+        has_root = verified[-1] in self.roots and (bool(issuers) or own.issuer == own.subject)
+        if not has_root or not all(issuer.may_issue for issuer in issuers):
+            return Fault.NOT_TRUSTED
+        if any(certificate.has_name_constraints for certificate in chain):
+            return Fault.OTHER
+        if not all(certificate.may_serve_tls for certificate in chain):
+            return Fault.PURPOSE
+        return Fault(0) if own.may_sign_handshakes else Fault.KEY_USAGE
+
+    def _fault_of_name(self, session: ssl.SSLObject | ssl.SSLSocket) -> Fault:
         own: dict[str, Any] = session.getpeercert() or {}
-        is_own_root = len(session.get_verified_chain()) == 1
-        if self.is_board and is_own_root and own["issuer"] != own["subject"]:
-            return (
-                Fault.NOT_TRUSTED
-            )  # mbedTLS takes a server's certificate as a root only if it is self-signed
         names = self._names_in(own)
         return Fault.OTHER_NAME if names.isdisjoint(_names_for(session.server_hostname or "")) else Fault(0)
 
@@ -167,6 +186,7 @@ def client_context(
     usable = [der for der in split(roots) if context.add_root(der)]
     if uses_public_roots:
         context.load_verify_locations(cadata=b"".join(public_roots().values()))
+        context.roots |= {*public_roots().values()}
         if not is_board:
             context.load_default_certs()
     elif roots and not usable:

@@ -5,7 +5,7 @@ from contextlib import suppress
 
 import pytest
 from cryptography import x509
-from cryptography.hazmat.primitives.asymmetric import ec
+from cryptography.hazmat.primitives.asymmetric import ec, rsa
 
 from kube32.conformance._certificates import _issue, authority, server
 from kube32.contract.data import load
@@ -19,11 +19,12 @@ NAME = "db.example"
 
 @pytest.fixture
 def connect(tmp_path):
-    def connect(context, pair, least=ssl.TLSVersion.TLSv1_2):
+    def connect(context, pair, least=ssl.TLSVersion.TLSv1_2, most=ssl.TLSVersion.TLSv1_3):
         (tmp_path / "pair.pem").write_text("".join(pair))
         serving = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         serving.load_cert_chain(tmp_path / "pair.pem")
         serving.minimum_version = least
+        serving.maximum_version = most
         up, down = ssl.MemoryBIO(), ssl.MemoryBIO()
         client = context.wrap_bio(down, up, server_hostname=NAME)
         peer = serving.wrap_bio(up, down, server_side=True)
@@ -49,6 +50,7 @@ def test_a_board_loses_no_constraint_with_the_extensions_of_a_public_root():
             True, None
         )
         assert x509.OID_NAME_CONSTRAINTS not in [each.oid for each in extensions]
+        assert x509.OID_EXTENDED_KEY_USAGE not in [each.oid for each in extensions]
         assert Certificate.read(der).suits_board
 
 
@@ -80,7 +82,7 @@ def test_only_a_laptop_has_large_curves_and_the_newest_version(connect):
         connect(client_context(ROOT.der, is_board=True), server(NAME, ROOT).pair(), ssl.TLSVersion.TLSv1_3)
 
 
-def test_an_unknown_extension_matters_to_a_board_only_if_it_is_critical():
+def test_a_board_skips_a_root_with_an_unknown_extension_only_if_that_is_critical():
     constraints = x509.NameConstraints([x509.DNSName("example")], None)
     der = _issue("root", None, None, (-1, 1), constraints).der
     assert Certificate.read(der).suits_board
@@ -93,8 +95,26 @@ def test_an_unknown_extension_matters_to_a_board_only_if_it_is_critical():
         ROOT.certificate.not_valid_after_utc,
     ).add_extension(constraints, critical=True)
     root = type(ROOT)(critical.sign(ROOT.key, ROOT.certificate.signature_hash_algorithm), ROOT.key)
-    with pytest.raises(NoUsableRoot, match="name constraints"):
+    with pytest.raises(NoUsableRoot, match="critical extension"):
         client_context(root.der, is_board=True)
+
+
+def test_a_laptop_enforces_name_constraints_and_names_them(connect):
+    def connect_under(domain):
+        root = authority("root", extensions=[x509.NameConstraints([x509.DNSName(domain)], None)])
+        connect(client_context(root.der, is_board=False), server(NAME, root).pair())
+
+    connect_under("example")
+    with pytest.raises(Refusal, match="the name constraints of an issuer exclude"):
+        connect_under("other")
+
+
+def test_a_board_needs_a_key_that_may_sign_the_handshake(connect):
+    only_encrypts = x509.KeyUsage(False, False, True, False, False, False, False, False, False)
+    pair = server(NAME, ROOT, key=rsa.generate_private_key(65537, 2048), extensions=[only_encrypts]).pair()
+    connect(client_context(ROOT.der, is_board=False), pair, most=ssl.TLSVersion.TLSv1_2)
+    with pytest.raises(Refusal, match="may not be used for this purpose"):
+        connect(client_context(ROOT.der, is_board=True), pair)
 
 
 def test_damaged_roots_raise_only_the_error_that_names_them():

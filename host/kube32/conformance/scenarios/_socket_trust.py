@@ -4,9 +4,10 @@ import struct
 
 from cryptography import x509
 from cryptography.hazmat.primitives.asymmetric import ec
+from cryptography.x509.oid import CertificatePoliciesOID, ExtendedKeyUsageOID
 
 from kube32.conformance import _peers, containers, outside
-from kube32.conformance._certificates import authority, server
+from kube32.conformance._certificates import _issue, authority, server
 from kube32.conformance.agent import Agent, Errors
 from kube32.conformance.errors import Skipped
 from kube32.conformance.scenarios._socket_errors import _NAME, _needs_tls
@@ -28,6 +29,8 @@ from kube32.conformance.session import Session
 from kube32.net.certificates import Certificate, public_roots
 
 _UNKNOWN = "no known root has signed it"
+_PURPOSE = "may not be used for this purpose"
+_UNENFORCED = "which a board cannot enforce"
 _PAST, _FUTURE = (-700, -2), (700, 702)
 _DAMAGED = "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n"
 _RSA = bytes.fromhex("2a864886f70d010101")
@@ -98,6 +101,26 @@ async def given_roots(s: Session) -> None:
 
 
 @_with_peers
+async def key_usages(s: Session) -> None:
+    """A certificate of the chain that lists its usages must list that of a TLS server."""
+    _needs_tls(s)
+    pod, _ = await _client(s, 1)
+    plain = authority("plain")
+    for what, usages, cause in (
+        ("clients and servers", [ExtendedKeyUsageOID.CLIENT_AUTH, ExtendedKeyUsageOID.SERVER_AUTH], ""),
+        ("clients", [ExtendedKeyUsageOID.CLIENT_AUTH], _PURPOSE),
+        ("any usage", [ExtendedKeyUsageOID.ANY_EXTENDED_KEY_USAGE], _PURPOSE),
+    ):
+        listed = [x509.ExtendedKeyUsage(usages)]
+        root = authority("root", extensions=listed)
+        await _verdict(pod, f"a root for {what}", server(_NAME, root).pair(), root.pem, cause)
+        issuer = authority("issuer", plain, extensions=listed)
+        await _verdict(pod, f"an issuer for {what}", server(_NAME, issuer).pair(issuer), plain.pem, cause)
+        own = server(_NAME, plain, extensions=listed)
+        await _verdict(pod, f"a server for {what}", own.pair(), plain.pem, cause)
+
+
+@_with_peers
 async def limits_of_boards(s: Session) -> None:
     """A simulated board refuses what a chip's mbedTLS cannot use, although OpenSSL could."""
     _needs_tls(s)
@@ -118,6 +141,42 @@ async def limits_of_boards(s: Session) -> None:
     pair = server(_NAME, root, key=p521).pair()
     await _verdict(pod, "a server with P-521", pair, root.pem, "P-256 or P-384", error=Errors.TLS)
     await _verdict(pod, "the server's own certificate as root", own.pair(), own.pem, _UNKNOWN)
+    await _expect_anchors_of_boards(pod)
+    await _expect_unenforced_restrictions(pod)
+
+
+async def _expect_anchors_of_boards(pod: Agent) -> None:
+    """A chain must end at a given CA, or consist of one given self-signed certificate."""
+    issuer = authority("issuer", authority("root"))
+    own = server(_NAME, issuer)
+    await _verdict(pod, "its own certificate as root, with its issuer", own.pair(issuer), own.pem, _UNKNOWN)
+    signs_certificates = x509.KeyUsage(False, False, False, False, False, True, False, False, False)
+    no_ca = _issue("root", None, None, (-1, 1), signs_certificates)
+    await _verdict(pod, "a root without the CA flag", server(_NAME, no_ca).pair(), no_ca.pem, _UNKNOWN)
+    self_signed = _issue(_NAME, None, None, (-1, 1))
+    await _verdict(pod, "a self-signed server", self_signed.pair(), self_signed.pem)
+
+
+async def _expect_unenforced_restrictions(pod: Agent) -> None:
+    """A board refuses a chain whose restrictions mbedTLS would ignore, or cannot parse."""
+    plain = authority("plain")
+    for what, domain in (("inside", _NAME), ("outside", "other.example")):
+        names = [x509.NameConstraints([x509.DNSName(domain)], None)]
+        root = authority("root", extensions=names)
+        pair = server(_NAME, root).pair()
+        await _verdict(pod, f"{what} a root's name constraints", pair, root.pem, _UNENFORCED)
+        issuer = authority("issuer", plain, extensions=names)
+        pair = server(_NAME, issuer).pair(issuer)
+        await _verdict(pod, f"{what} an issuer's name constraints", pair, plain.pem, _UNENFORCED)
+        await _verdict(
+            pod, "an unused root with constraints", server(_NAME, plain).pair(), root.pem + plain.pem
+        )
+    for what, policy, cause in (
+        ("a critical policy", x509.ObjectIdentifier("1.3.6.1.4.1.32473.1"), _UNENFORCED),
+        ("the critical anyPolicy", CertificatePoliciesOID.ANY_POLICY, ""),
+    ):
+        policies = [x509.CertificatePolicies([x509.PolicyInformation(policy, None)])]
+        await _verdict(pod, what, server(_NAME, plain, critical=policies).pair(), plain.pem, cause)
 
 
 def _sized(content: bytes, size: int) -> bytes:

@@ -9,7 +9,7 @@ bad_credentials: "username and password are limited to {limit} bytes each, and a
 ca_without_tls:  "ca.crt needs a URL that starts with mqtts://"
 unknown_key:     "the Secret has the unknown key {key}; use url, username, password, ca.crt, cluster, discovery-prefix or keepalive"
 unreachable:     "cannot reach the broker: {cause}"
-tls_failed:      "the TLS handshake with the broker failed; check that this port uses TLS. A board needs TLS 1.2, and an RSA, P-256 or P-384 key"
+tls_failed:      "the TLS handshake with the broker failed; check that this port uses TLS. A board needs TLS 1.2, an RSA, P-256 or P-384 key, and no unknown critical extension"
 not_authorized:  "the broker refused the username or password"
 refused:         "the broker refused the connection with return code {code}"
 no_answer:       "the broker did not respond in time"
