@@ -16,6 +16,7 @@ from bench.move import SPACE, pod_of, push, until_running
 from bench.programs import BenchFailed
 from kube32.api.identity import pki
 from kube32.api.identity.credentials import CLIENT_FILE
+from kube32.api.nodes.names import node_server_name
 from kube32.client.api import ApiClient
 from kube32.client.http import HttpTransport
 from kube32.contract import NAMES
@@ -64,7 +65,11 @@ async def _kubelet_client(api: ApiClient, control: Path) -> ApiClient:
     """It reaches the simulated pins with the API server's certificate."""
     port = (await api.get("Node", NODE))["status"]["daemonEndpoints"]["kubeletEndpoint"]["Port"]
     context = pki.client_context((control / "pki" / "ca.pem").read_text(), control / "pki" / CLIENT_FILE)
-    return ApiClient(HttpTransport(f"https://127.0.0.1:{port}", ssl_context=context))
+    return ApiClient(
+        HttpTransport(
+            f"https://127.0.0.1:{port}", ssl_context=context, server_hostname=node_server_name(NODE)
+        )
+    )
 
 
 async def _deploy(api: ApiClient) -> None:

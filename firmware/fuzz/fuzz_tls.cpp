@@ -68,7 +68,7 @@ void check_reader(Bytes input, size_t limit, size_t piece, size_t buffer_bytes) 
 }
 
 Identity self_signed() {
-    Identity identity{"", request_certificate(name, name, "")->key};
+    Identity identity{"", request_certificate(name, name)->key};
     mbedtls_pk_context key;
     mbedtls_x509write_cert writer;
     mbedtls_pk_init(&key);

@@ -236,8 +236,8 @@ async::Task<Error> join(async::Loop &loop, const Options &options, Machine &mach
     }
     std::string user(names::user_node_prefix);
     user += options.name;
-    auto own = net::request_certificate(names::group_nodes, user, "");
-    auto serving = net::request_certificate(names::group_nodes, user, options.node_ip);
+    auto own = net::request_certificate(names::group_nodes, user);
+    auto serving = net::request_certificate(names::group_nodes, user);
     if (!own || !serving) {
         co_return !own ? own.take_error() : serving.take_error();
     }

@@ -14,7 +14,7 @@ from typing import Self
 
 from kube32.api.identity import pki
 from kube32.console.errors import UserError
-from kube32.contract import LIMITS, paths
+from kube32.contract import LIMITS, NAMES, paths
 from kube32.system.sockets import free_port
 from kube32_build.system_packages import MissingPackages
 
@@ -124,7 +124,7 @@ class Kubernetes:
 
     def _start_api_server(self, etcd: str) -> None:
         serving, kubelet = self.folder / pki.SERVER_FILE, self.folder / "kubelet-client.pem"
-        self.authority.server_pair(self.folder, [HOST])
+        self.authority.server_pair(self.folder, [HOST, NAMES.api_server_name])
         self.authority.client_pair(kubelet, KUBELET_CLIENT)
         tokens = self.folder / "tokens.csv"
         pki.write_private(tokens, f"{self.token},admin,admin,system:masters\n".encode())

@@ -4,11 +4,8 @@
 #include "kube32/net/tls_support.hpp"
 #include "kube32/platform/heap.hpp"
 
-#include <arpa/inet.h>
-#include <mbedtls/oid.h>
 #include <mbedtls/pem.h>
 #include <mbedtls/x509_csr.h>
-#include <sys/socket.h>
 
 #include <algorithm>
 #include <array>
@@ -35,20 +32,6 @@ struct Request {
     mbedtls_x509write_csr csr;
 };
 
-// The extension subjectAltName with one IPv4 address: a sequence of one [7] of four bytes.
-int add_address(mbedtls_x509write_csr &csr, const std::string &address) {
-    std::array<unsigned char, 8> names{0x30, 6, 0x87, 4};
-    if (inet_pton(AF_INET, address.c_str(), names.data() + 4) != 1) {
-        return MBEDTLS_ERR_X509_BAD_INPUT_DATA;
-    }
-    return mbedtls_x509write_csr_set_extension(&csr, MBEDTLS_OID_SUBJECT_ALT_NAME,
-                                               MBEDTLS_OID_SIZE(MBEDTLS_OID_SUBJECT_ALT_NAME),
-#if MBEDTLS_VERSION_MAJOR >= 3
-                                               0,
-#endif
-                                               names.data(), names.size());
-}
-
 // mbedTLS puts a NULL behind the algorithm of an ECDSA signature, which RFC 5758 forbids and others refuse.
 // What is signed lies before it and stays as it is.
 std::vector<uint8_t> without_null(Bytes der) {
@@ -71,8 +54,7 @@ std::vector<uint8_t> without_null(Bytes der) {
 
 } // namespace
 
-Result<KeyRequest> request_certificate(std::string_view group, std::string_view name,
-                                       const std::string &address) {
+Result<KeyRequest> request_certificate(std::string_view group, std::string_view name) {
     const heap::RareFailures arithmetic;
     Request made;
     std::string subject("O=");
@@ -83,7 +65,6 @@ Result<KeyRequest> request_certificate(std::string_view group, std::string_view 
     mbedtls_x509write_csr_set_md_alg(&made.csr, MBEDTLS_MD_SHA256);
     mbedtls_x509write_csr_set_key(&made.csr, &made.key);
     code = code != 0 ? code : mbedtls_x509write_csr_set_subject_name(&made.csr, subject.c_str());
-    code = code != 0 || address.empty() ? code : add_address(made.csr, address);
     std::vector<uint8_t> key(pem_bytes); // a third of a board's stack, if they lay there
     std::vector<uint8_t> der(pem_bytes);
     std::vector<uint8_t> request(pem_bytes);

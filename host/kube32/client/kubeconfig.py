@@ -13,6 +13,7 @@ from urllib.parse import urlsplit
 from yaml import ScalarNode
 
 from kube32.console.errors import UserError
+from kube32.contract import NAMES
 from kube32.formats import yaml_io
 from kube32.formats.text_files import TextError, read_bounded, read_text
 from kube32.formats.yaml_io.nodes import LOADER
@@ -191,7 +192,8 @@ def cluster_entry(path: Path | None, context: str) -> tuple[Path, str]:
 def load_kubeconfig(path: Path | str | None = None, *, context: str | None = None) -> ClusterAccess:
     """Returns the cluster of a kubeconfig: `path`, else the files in KUBECONFIG merged, else ~/.kube/config.
 
-    `context` overrides current-context. Raises KubeconfigError.
+    `context` overrides current-context. For a Kube32 CA, tls-server-name defaults to the API server's name.
+    Raises KubeconfigError.
     """
     merged = _merged(Path(path) if path is not None else None)
     name = context or merged.current
@@ -206,16 +208,35 @@ def load_kubeconfig(path: Path | str | None = None, *, context: str | None = Non
     user_name = chosen.text("user")
     user = merged.find("user", user_name, needed_by) if user_name else _Entry("", "user", {}, cluster.file)
     server = _server(cluster)
+    ssl_context = _ssl_context(cluster, user) if server.startswith("https:") else None
+    server_name = cluster.text("tls-server-name")
+    if ssl_context is not None and not server_name:
+        server_name = _default_server_name(cluster.content("certificate-authority") or b"")
     return ClusterAccess(
         server=server,
-        ssl_context=_ssl_context(cluster, user) if server.startswith("https:") else None,
+        ssl_context=ssl_context,
         token=_token(user),
         namespace=chosen.text("namespace"),
         context=name,
         user=user_name,
-        server_hostname=cluster.text("tls-server-name") or None,
+        server_hostname=server_name or None,
         client_key=user.content("client-key") or b"",
     )
+
+
+def _default_server_name(authority: bytes) -> str:
+    """Returns the name that only the API server can prove under a Kube32 CA, or "" for any other CA.
+
+    An address proves nothing there, because nodes may still hold certificates for addresses that they stated.
+    """
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    try:
+        context.load_verify_locations(cadata=authority.decode("ascii"))
+    except ssl.SSLError, ValueError:
+        return ""
+    subjects: list[Any] = [certificate["subject"] for certificate in context.get_ca_certs()]
+    is_kube32 = ((("commonName", NAMES.authority_name),),) in subjects
+    return NAMES.api_server_name if is_kube32 else ""
 
 
 def _server(cluster: _Entry) -> str:
@@ -306,9 +327,11 @@ def render_kubeconfig(
     """Returns a kubeconfig with one cluster, one context and one user: as YAML for people, else as JSON, which every
     reader of YAML takes and a board without one as well.
 
-    The user has a bearer token, or a client certificate and its key if `token` is "".
+    The user has a bearer token, or a client certificate and its key if `token` is "". For a Kube32 CA,
+    `server_name` defaults to the API server's name.
     """
     authority = ca_pem.encode() if isinstance(ca_pem, str) else ca_pem
+    server_name = server_name or _default_server_name(authority)
     chosen = {"cluster": context, "user": user, **({"namespace": namespace} if namespace else {})}
     credential = (
         {"token": token}

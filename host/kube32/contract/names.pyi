@@ -202,6 +202,7 @@ class Names:
     restore_marker: Final = "restore.incomplete"
     path_ca: Final = "/cacerts"
     api_server_name: Final = "kubernetes"
+    authority_name: Final = "kube32-ca"
     user_admin: Final = "kubernetes-admin"
     user_join: Final = "system:kube32:join"
     user_node_prefix: Final = "system:node:"

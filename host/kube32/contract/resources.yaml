@@ -953,7 +953,8 @@ names:
   node_server_suffix: ".node.kube32"   # DNS name in a kubelet's serving certificate: <node> and this
   restore_marker: restore.incomplete   # in a data directory while a backup is written into it
   path_ca: /cacerts                    # the cluster's CA certificate in PEM, for anybody: who joins knows its fingerprint
-  api_server_name: kubernetes          # in the API server's certificate, whatever its address
+  api_server_name: kubernetes          # in the API server's certificate, whatever its address; no node can get it
+  authority_name: kube32-ca            # the common name of a cluster's CA
   user_admin: "kubernetes-admin"
   user_join: "system:kube32:join"
   user_node_prefix: "system:node:"

@@ -199,7 +199,7 @@ def _make_node(
     engine: Engine,
 ) -> SimNode:
     """One of the control plane's own nodes, with credentials that live as long as this process."""
-    own = credentials.local_node_credentials(seat.name, [options.node_ip])
+    own = credentials.local_node_credentials(seat.name)
     loop = asyncio.get_running_loop()
 
     def connect(*, as_node: bool = True) -> InProcessTransport:

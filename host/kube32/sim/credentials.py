@@ -1,6 +1,5 @@
 """A worker's credentials: it joins with the kubeconfig's join token and keeps what it gets in its directory."""
 
-import ipaddress
 import json
 from dataclasses import asdict, dataclass
 from http import HTTPStatus
@@ -46,7 +45,7 @@ def _key() -> tuple[ec.EllipticCurvePrivateKey, str]:
     return key, pem.decode()
 
 
-def _request(key: ec.EllipticCurvePrivateKey, user: str, address: str = "") -> str:
+def _request(key: ec.EllipticCurvePrivateKey, user: str) -> str:
     subject = x509.Name(
         [
             x509.NameAttribute(NameOID.ORGANIZATION_NAME, NAMES.group_nodes),
@@ -54,9 +53,6 @@ def _request(key: ec.EllipticCurvePrivateKey, user: str, address: str = "") -> s
         ]
     )
     builder = x509.CertificateSigningRequestBuilder().subject_name(subject)
-    if address:
-        name = x509.IPAddress(ipaddress.ip_address(address))
-        builder = builder.add_extension(x509.SubjectAlternativeName([name]), critical=False)
     return builder.sign(key, hashes.SHA256()).public_bytes(serialization.Encoding.PEM).decode()
 
 
@@ -88,7 +84,7 @@ async def join(access: ClusterAccess, seat: Seat, address: str) -> WorkerCredent
         "spec": {
             "nodeName": name,
             "request": _request(key, user),
-            "servingRequest": _request(serving_key, user, address),
+            "servingRequest": _request(serving_key, user),
             "addresses": [address],
             "versions": VERSIONS,
         },

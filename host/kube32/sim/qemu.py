@@ -122,7 +122,12 @@ def _join(cluster: ClusterFolder, spec: Obj) -> Obj:
 
     async def request() -> Obj:
         access = load_kubeconfig(cluster.path / "kubeconfig")
-        transport = HttpTransport(access.server, ssl_context=access.ssl_context, token=access.token)
+        transport = HttpTransport(
+            access.server,
+            ssl_context=access.ssl_context,
+            token=access.token,
+            server_hostname=access.server_hostname,
+        )
         client = ApiClient(transport)
         body = orjson.dumps({"apiVersion": "kube32.io/v1", "kind": "Join", "spec": spec})
         headers = {"Content-Type": "application/json"}

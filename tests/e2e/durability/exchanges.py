@@ -79,7 +79,7 @@ def serving_as_control_plane(folder, respond):
     port, keys = own_port(), folder / "stand-in"
     pki.private_directory(keys)
     authority = pki.Authority.open(keys, LIMITS)
-    authority.server_pair(keys, ["127.0.0.1"])
+    authority.server_pair(keys, ["127.0.0.1", "kubernetes"])
     cluster = {
         "server": f"https://127.0.0.1:{port}",
         "certificate-authority-data": b64encode(authority.cert_pem.encode()).decode(),

@@ -110,7 +110,7 @@ class World:
         self, name: str, handler: Handler, *, credentials: NodeCredentials | None = None, node: bool = True
     ) -> int:
         """Starts a kubelet stand-in that asks for the API server's certificate; gives its port."""
-        credentials = credentials or self.credentials.local_node_credentials(name, ["127.0.0.1"])
+        credentials = credentials or self.credentials.local_node_credentials(name)
         app = web.Application(client_max_size=2**28)
 
         async def answer(request: web.Request) -> web.StreamResponse:

@@ -22,6 +22,10 @@ Threat model:
     tests:
       - tests/e2e/control_plane/test_identity.py::test_an_invitation_expires_and_cannot_be_extended
       - tests/unit/sim/test_joining.py::test_another_cluster_is_refused_before_it_is_told_the_secret
+  A node cannot pose as the API server:
+    scenarios: [identity/invalid-joins]
+    tests:
+      - tests/unit/client/test_server_name.py
   mutual TLS, also on boards without PSRAM:
     scenarios: [workers/local-ports, identity/node-certificates]
     tests:
@@ -39,7 +43,7 @@ Threat model:
   A socket needs a capability and a grant, and never reaches a port of Kube32:
     scenarios: [sockets/arguments, socket-refusals/defaults, socket-refusals/allow-list]
   TLS client verifies the server, unless the program sets `CERT_NONE`:
-    scenarios: [socket-trust/dates-and-names, socket-trust/given-roots, socket-trust/public]
+    scenarios: [socket-trust/dates-and-names, socket-trust/given-roots, socket-trust/key-usages, socket-trust/public]
     tests:
       - tests/e2e/pods/test_public_roots.py
   "`requests` follows no redirect to another host of the cluster":

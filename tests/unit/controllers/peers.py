@@ -210,7 +210,7 @@ class Cell:
 
     def client_of(self, node: str) -> ApiClient:
         """A client with the credentials of a kubelet."""
-        token = self.server.cluster.credentials.local_node_credentials(node, []).token
+        token = self.server.cluster.credentials.local_node_credentials(node).token
         return ApiClient(InProcessTransport(self.server, token, asyncio.get_running_loop()))
 
     @classmethod

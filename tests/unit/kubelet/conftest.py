@@ -354,17 +354,23 @@ class Bench:
             engine=self._engine,
             limits=self.limits,
             data_dir=self._directory / name,
-            credentials=self._security.local_node_credentials(name, ["127.0.0.1"]),
+            credentials=self._security.local_node_credentials(name),
             host="127.0.0.1",
             port=0,
             options=wanted,
         )
         kubelet.call_service = call_service
         await kubelet.start()
-        connector = aiohttp.TCPConnector(ssl=self._security.kubelet_client_ssl_context())
+        connector = aiohttp.TCPConnector(ssl=self.client_context())
         self.nodes[name] = Node(kubelet, aiohttp.ClientSession(connector=connector))
         await asyncio.wait_for(kubelet.ready.wait(), PATIENCE_S)
         return self.nodes[name]
+
+    def client_context(self):
+        """Has the API server's certificate. It checks no name, because tests reach a kubelet by its address."""
+        context = self._security.kubelet_client_ssl_context()
+        context.check_hostname = False
+        return context
 
     async def stop(self, name: str) -> None:
         """Ends a kubelet's process life."""

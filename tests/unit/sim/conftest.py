@@ -44,7 +44,7 @@ async def world(tmp_path: Path) -> AsyncIterator[World]:
         stack.callback(engine.close)
         kubelets = {}
         for name in ("one", "two"):
-            own = credentials.local_node_credentials(name, ["127.0.0.1"])
+            own = credentials.local_node_credentials(name)
             kubelets[name] = kubelet = _kubelet(name, tmp_path / name, own, client, engine)
             await kubelet.start()
             stack.push_async_callback(kubelet.stop)

@@ -65,13 +65,11 @@ class Tls {
     std::shared_ptr<State> state_;
 };
 
-// A P-256 key, PEM. `request` is a request for a certificate for "O=group, CN=name", with an IPv4 address as
-// alternative name unless `address` is empty.
+// A P-256 key, PEM. `request` is a request for a certificate for "O=group, CN=name".
 struct KeyRequest {
     std::string key;
     std::string request;
 };
-Result<KeyRequest> request_certificate(std::string_view group, std::string_view name,
-                                       const std::string &address);
+Result<KeyRequest> request_certificate(std::string_view group, std::string_view name);
 
 } // namespace kube32::net

@@ -112,11 +112,12 @@ Error ControlPlaneProcess::forget(Machine &machine) const {
 Error ControlPlaneProcess::write_kubeconfig(std::string_view name, const char *path, const char *user,
                                             std::string_view token) const {
     const std::string context = cat("kube32-", name);
-    const Value config = make_json(
-        "{apiVersion:'v1',kind:'Config','current-context':$,clusters:[{name:$,cluster:{server:$"
-        ",'certificate-authority-data':$}}],"
-        "contexts:[{name:$,context:{cluster:$,user:$}}],users:[{name:$,user:{token:$}}]}",
-        context, context, plane_->url(), base64::encode(plane_->ca()), context, context, user, user, token);
+    const Value config =
+        make_json("{apiVersion:'v1',kind:'Config','current-context':$,clusters:[{name:$,cluster:{server:$"
+                  ",'certificate-authority-data':$,'tls-server-name':$}}],"
+                  "contexts:[{name:$,context:{cluster:$,user:$}}],users:[{name:$,user:{token:$}}]}",
+                  context, context, plane_->url(), base64::encode(plane_->ca()), names::api_server_name,
+                  context, context, user, user, token);
     Error failed = platform::keep_file(file(path), as_bytes(config.dump() + "\n"));
     if (!failed || !platform::exists(file(path))) {
         return failed;

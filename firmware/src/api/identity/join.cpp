@@ -275,7 +275,7 @@ async::Task<Answer> handle_join(Call &call) {
     if (!client) {
         co_return signing_failure(client.error());
     }
-    subject.hosts = spec["addresses"];
+    subject.stated_addresses = spec["addresses"];
     subject.hosts.push(cat(node, names::node_server_suffix));
     const auto serving = co_await credentials.authority.sign(spec["servingRequest"].str(), subject);
     if (!serving) {

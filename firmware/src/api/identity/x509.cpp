@@ -6,6 +6,7 @@
 #include "kube32/formats/utf8.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/messages_identity.hpp"
+#include "kube32/generated/names.hpp"
 
 #include <arpa/inet.h>
 #include <sys/socket.h>
@@ -151,9 +152,11 @@ Error check_host(const Cursor &name, const Subject &subject) {
     if (!subject.hosts) {
         return Error::of(ErrorKind::refused, text::identity::request_client_names);
     }
-    for (const Value &host : subject.hosts) {
-        if (general_name(host.str()) == name.whole) {
-            return {};
+    for (const Value *allowed : {&subject.hosts, &subject.stated_addresses}) {
+        for (const Value &host : *allowed) {
+            if (general_name(host.str()) == name.whole) {
+                return {};
+            }
         }
     }
     char address[46] = "?";
@@ -229,9 +232,10 @@ std::string to_be_signed(std::string_view serial, const Subject *subject, std::s
             add_extension(extensions, alternative_names, element(sequence, hosts));
         }
     }
-    name += name_part(common_name, subject == nullptr ? authority_name : std::string_view(subject->user));
+    name +=
+        name_part(common_name, subject == nullptr ? names::authority_name : std::string_view(subject->user));
     return element(sequence, cat(version_3, element(integer, serial), ecdsa_with_sha256,
-                                 element(sequence, name_part(common_name, authority_name)), validity,
+                                 element(sequence, name_part(common_name, names::authority_name)), validity,
                                  element(sequence, name), public_key,
                                  element(explicit_3, element(sequence, extensions))));
 }

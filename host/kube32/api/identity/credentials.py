@@ -279,11 +279,11 @@ class Credentials:
             **self.users.export(),
         }
 
-    def local_node_credentials(self, name: str, addresses: list[str]) -> NodeCredentials:
+    def local_node_credentials(self, name: str) -> NodeCredentials:
         """Issues credentials for the node inside the control plane. They are valid until this process ends."""
         user = f"{NAMES.user_node_prefix}{name}"
         client = self._authority.make(user, (NAMES.group_nodes,))
-        names = [*addresses, node_server_name(name)]
+        names = [node_server_name(name)]
         serving = self._authority.make(user, (NAMES.group_nodes,), names=names, server=True)
         token = self._new_token()
         self._local[name] = NodeRecord(digest_of(token).hex(), _serial(client.cert))

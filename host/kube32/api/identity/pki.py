@@ -131,7 +131,7 @@ class Authority:
         pair = read_pair(path)
         if pair is None:
             key = ec.generate_private_key(ec.SECP256R1())
-            name = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, "kube32-ca")])
+            name = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, NAMES.authority_name)])
             builder = _builder(name, name, key.public_key(), limits)
             builder = builder.add_extension(x509.BasicConstraints(ca=True, path_length=0), critical=True)
             builder = builder.add_extension(_usage(signs_certificates=True), critical=True)
@@ -230,13 +230,14 @@ class Authority:
         return self.issue(_request_key(request), f"{NAMES.user_node_prefix}{node}", (NAMES.group_nodes,))
 
     def sign_serving(self, request_pem: str, node: str, addresses: Iterable[str]) -> x509.Certificate:
-        """Signs a node's request for a serving certificate, valid for its addresses and its own DNS name.
+        """Signs a node's request for a serving certificate, which is valid only for the node's own DNS name.
 
-        Raises RequestRefused if the request contains any other name.
+        The request may also list `addresses`. They are not certified, because the node could have stated the API
+        server's. Raises RequestRefused if the request contains any other name.
         """
         request = read_request(request_pem, node)
-        names = [*addresses, node_server_name(node)]
-        allowed = set(general_names(names))
+        names = [node_server_name(node)]
+        allowed = set(general_names([*addresses, *names]))
         for name in _requested_names(request):
             if name not in allowed:
                 raise RequestRefused(text.identity.request_foreign_name(name=name.value))

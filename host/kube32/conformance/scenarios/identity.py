@@ -96,14 +96,13 @@ async def invalid_joins(s: Session) -> None:
         issued = x509.load_pem_x509_certificate(joined["status"][field].encode())
         issued.verify_directly_issued_by(x509.load_pem_x509_certificate(joined["status"]["ca"].encode()))
         found = {type(one.value).__name__: one.value for one in issued.extensions}
-        hosts = sorted(
-            str(host.value).replace(second, "second") for host in found.get("SubjectAlternativeName", ())
-        )
+        hosts = [str(host.value) for host in found.get("SubjectAlternativeName", ())]
+        own_name = [name + NAMES.node_server_suffix] if field == "servingCertificate" else []
         usages = [usage.dotted_string for usage in found["ExtendedKeyUsage"]]
         s.expect(f"{field}: subject", issued.subject.rfc4514_string(), node_subject(name))
         s.expect(f"{field}: may sign certificates", found["BasicConstraints"].ca, False)
-        s.expect(f"{field}: number of host names", len(hosts), 3 * (field == "servingCertificate"))
-        s.observe(field, [hosts, usages])
+        s.expect(f"{field}: host names", hosts, own_name)
+        s.observe(field, usages)
 
 
 @scenario(disruptive=True)

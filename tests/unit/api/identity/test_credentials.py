@@ -178,7 +178,7 @@ def test_a_forgotten_node_is_nobody(credentials: Credentials) -> None:
 
 
 def test_the_local_nodes_credentials_are_those_of_its_node(credentials: Credentials) -> None:
-    local = credentials.local_node_credentials("main", ["127.0.0.1"])
+    local = credentials.local_node_credentials("main")
     for request in (bearer(local.token), with_certificate(local.cert_pem)):
         user = who(credentials, request)
         assert user is not None

@@ -121,14 +121,13 @@ def test_a_node_gets_a_certificate_with_its_name_and_group(authority: pki.Author
     assert list(purposes) == [x509.oid.ExtendedKeyUsageOID.CLIENT_AUTH]
 
 
-def test_a_serving_certificate_has_the_addresses_given_and_the_nodes_own_name(
+def test_a_serving_certificate_has_only_the_nodes_own_name(
     authority: pki.Authority,
 ) -> None:
     _, request = pki.make_request("devkit", ["10.0.0.7"])
     certificate = authority.sign_serving(request, "devkit", ["10.0.0.7"])
     names = certificate.extensions.get_extension_for_class(x509.SubjectAlternativeName).value
-    assert [str(a) for a in names.get_values_for_type(x509.IPAddress)] == ["10.0.0.7"]
-    assert names.get_values_for_type(x509.DNSName) == ["devkit.node.kube32"]
+    assert list(names) == [x509.DNSName("devkit.node.kube32")]
 
 
 @pytest.mark.parametrize(
@@ -156,6 +155,7 @@ def test_a_request_for_anybody_else_is_refused(
     "name",
     [
         x509.DNSName("kubernetes.default.svc"),
+        x509.DNSName("kubernetes"),
         x509.DNSName("localhost"),
         x509.DNSName("other.node.kube32"),
         x509.IPAddress(ipaddress.ip_address("10.0.0.1")),

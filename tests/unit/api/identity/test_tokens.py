@@ -183,7 +183,7 @@ async def test_how_long_a_token_lives_has_bounds(api: Api, robot: Person) -> Non
 
 
 async def test_a_node_gets_tokens_bound_to_its_own_pods_only(api: Api, robot: Person) -> None:
-    node = api.server.cluster.credentials.local_node_credentials("n", ["127.0.0.1"])
+    node = api.server.cluster.credentials.local_node_credentials("n")
     for name, where in (("p", "n"), ("q", "other")):
         pod = {**POD, "metadata": {"name": name}, "spec": {**POD["spec"], "nodeName": where}}
         await api.create(f"{NS}/pods", pod)

@@ -158,7 +158,7 @@ async def test_a_certificate_of_another_ca_gets_no_answer(served: Served, tmp_pa
 async def test_a_kubelets_serving_certificate_is_no_client_certificate(
     served: Served, tmp_path: Path
 ) -> None:
-    local = served.world.credentials.local_node_credentials("main", ["127.0.0.1"])
+    local = served.world.credentials.local_node_credentials("main")
     chain = tmp_path / "serving.pem"
     chain.write_text(local.serving_key_pem + local.serving_cert_pem)
     with pytest.raises((aiohttp.ClientError, ssl.SSLError, OSError)):

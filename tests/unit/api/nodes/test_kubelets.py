@@ -79,7 +79,7 @@ async def test_a_kubelet_with_a_certificate_of_another_ca_is_not_believed(
         return web.Response()
 
     foreign = Credentials.create(tmp_path / "foreign", LIMITS, advertise=[])
-    credentials = foreign.local_node_credentials("devkit", ["127.0.0.1"])
+    credentials = foreign.local_node_credentials("devkit")
     await world.kubelet("devkit", handler, credentials=replace(credentials, ca_pem=world.credentials.ca_pem))
     failure = await failure_of(world)
     assert failure.code == 502

@@ -102,7 +102,7 @@ async def test_of_two_workers_that_want_one_name_at_once_one_gets_it(world: Worl
 
 
 async def test_the_control_planes_own_name_is_never_given_away(world: World) -> None:
-    local = world.credentials.local_node_credentials("main", ["127.0.0.1"])
+    local = world.credentials.local_node_credentials("main")
     assert (await refused(world, data=body("main"))).code == 409
     assert (await refused(world, local.token, body("main"))).code == 403
 

@@ -148,7 +148,7 @@ async def test_nodes_pass_cookies_on_for_their_own_clients(world: World) -> None
     await world.kubelet("devkit", kubelet)
     world.pod("echo", "devkit", labels={"app": "echo"})
     world.put("Service", "web", spec={"selector": {"app": "echo"}})
-    token = world.credentials.local_node_credentials("other", ["127.0.0.1"]).token
+    token = world.credentials.local_node_credentials("other").token
     for asking, seen, cookies in ((token, "s=1", "a%3D1%3B%20Path%3D%2F,b%3Dx%2Cy%25"), (None, None, None)):
         kubelet.answer = web.Response(text="hello")
         kubelet.answer.headers.extend([("Set-Cookie", "a=1; Path=/"), ("Set-Cookie", "b=x,y%")])
@@ -230,7 +230,7 @@ async def test_a_frozen_pods_503_passes_with_its_mark(world: World, who: str) ->
     if who.startswith("a user"):
         world.cluster.limits = world.cluster.limits.replace(proxy_hold_ms=1, proxy_hold_retry_ms=1)
     else:
-        token = world.credentials.local_node_credentials("devkit", ["127.0.0.1"]).token
+        token = world.credentials.local_node_credentials("devkit").token
     response = await world.call(pod_proxy, "GET", f"{PODS}/echo/proxy/", token)
     assert await read(response) == b"frozen"
     assert (response.status, response.headers["Retry-After"]) == (503, "1")

@@ -40,7 +40,7 @@ def ask(world, lookups):
     world.put("Node", "b", metadata={"annotations": {NAMES.ann_ingress: "127.0.0.1:8080"}})
     world.put("Pod", "other", "elsewhere", status={"podIP": "10.200.0.1"})
     world.cluster._api_ports.add(6443)
-    token = world.credentials.local_node_credentials("a", [NODE]).token
+    token = world.credentials.local_node_credentials("a").token
 
     async def send(query, connect="*:*,*:*/udp", grant="SOCKETS", node="a"):
         container = {"name": "main", "securityContext": {"capabilities": {"add": [grant]}}}

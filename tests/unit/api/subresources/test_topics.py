@@ -254,7 +254,7 @@ async def test_a_node_may_publish(world: World) -> None:
     kubelet = Subscriber()
     await world.kubelet("a", kubelet)
     subscribe(world, "p1", "a")
-    token = world.credentials.local_node_credentials("z", ["127.0.0.1"]).token
+    token = world.credentials.local_node_credentials("z").token
     assert await publish(world, token=token) == 1
 
 
@@ -272,7 +272,7 @@ async def test_pods_that_the_publishers_node_has_served_are_skipped_wherever_the
     world: World, local, wanted
 ):
     nodes = {name: Subscriber() for name in "abc"}
-    credentials = world.credentials.local_node_credentials("a", ["127.0.0.1"])
+    credentials = world.credentials.local_node_credentials("a")
     for name, kubelet in nodes.items():
         await world.kubelet(name, kubelet, credentials=credentials if name == "a" else None)
     for pod, node in {"stays": "a", "arrived": "a", "left": "b", "other": "b", "far": "c"}.items():

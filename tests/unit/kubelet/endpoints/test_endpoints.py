@@ -67,7 +67,10 @@ async def test_no_certificate_no_answer(bench: Bench, credentials: Credentials) 
     node = await bench.node()
     context = ssl.create_default_context(cadata=credentials.ca_pem)
     with pytest.raises(aiohttp.ClientError):
-        async with aiohttp.ClientSession() as http, http.get(f"{node.url}/healthz", ssl=context) as response:
+        async with (
+            aiohttp.ClientSession() as http,
+            http.get(f"{node.url}/healthz", ssl=context, server_hostname="one.node.kube32") as response,
+        ):
             await response.read()
 
 
@@ -75,11 +78,14 @@ async def test_a_nodes_certificate_is_not_the_api_servers(
     bench: Bench, credentials: Credentials, tmp_path: Path
 ) -> None:
     node = await bench.node()
-    other = credentials.local_node_credentials("other", ["127.0.0.1"])
+    other = credentials.local_node_credentials("other")
     (tmp_path / "c.pem").write_text(other.cert_pem + other.key_pem)
     context = ssl.create_default_context(cadata=credentials.ca_pem)
     context.load_cert_chain(tmp_path / "c.pem")
-    async with aiohttp.ClientSession() as http, http.get(f"{node.url}/healthz", ssl=context) as response:
+    async with (
+        aiohttp.ClientSession() as http,
+        http.get(f"{node.url}/healthz", ssl=context, server_hostname="one.node.kube32") as response,
+    ):
         assert response.status == 403
 
 
@@ -125,9 +131,7 @@ async def test_too_many_headers_are_a_431(bench: Bench) -> None:
 async def test_a_body_that_stops_coming_is_given_up(bench: Bench) -> None:
     node = await bench.node()
     await bench.running("echo")
-    reader, writer = await asyncio.open_connection(
-        "127.0.0.1", node.kubelet.port, ssl=bench._security.kubelet_client_ssl_context()
-    )
+    reader, writer = await asyncio.open_connection("127.0.0.1", node.kubelet.port, ssl=bench.client_context())
     writer.write(b"POST /proxy/default/echo/ HTTP/1.1\r\nHost: x\r\nContent-Length: 100\r\n\r\nxx")
     line = await asyncio.wait_for(reader.readline(), PATIENCE_S)
     assert line.startswith(b"HTTP/1.1 400")

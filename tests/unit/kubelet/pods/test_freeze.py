@@ -298,7 +298,7 @@ async def test_a_save_that_takes_long_is_reported_and_a_stalled_reader_loses_it(
     node = await bench.node()
     await bench.running("big", BIG, container={"resources": {"limits": {"memory": "10Mi"}}})
     _reader, writer = await asyncio.open_connection(
-        "127.0.0.1", node.kubelet.port, ssl=bench._security.kubelet_client_ssl_context(), limit=1024
+        "127.0.0.1", node.kubelet.port, ssl=bench.client_context(), limit=1024
     )
     writer.write(b"POST /checkpoint/default/big/main HTTP/1.1\r\nHost: x\r\n\r\n")
     thread = node.kubelet.registry.worker("default", "big").containers[0].thread

@@ -19,6 +19,8 @@ struct Subject {
     std::string user;
     Value groups{};
     Value hosts{}; // DNS names and IP addresses; with any it is a serving certificate, else a client's
+    // A node's request may list the addresses that the node has stated. Its certificate does not get them.
+    Value stated_addresses{};
 };
 
 struct Certificate {

@@ -8,8 +8,6 @@
 
 namespace kube32::api::x509 {
 
-inline constexpr std::string_view authority_name = "kube32-ca";
-
 // The content of the first block with this label; empty if there is none.
 std::string from_pem(std::string_view pem, std::string_view label);
 // The 4 or 16 bytes of an IP address; empty for any other text.
