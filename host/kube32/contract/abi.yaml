@@ -518,7 +518,7 @@ functions:
   k32_net_status: {type: i(ii), extension: true, group: sockets, grant: sockets, params: "id:u port:u",
     doc: "Returns the bits K32_NET_READABLE and K32_NET_WRITABLE, or the socket's error. An id of 0 asks whether a peer waits at the port, to which K32_NET_UDP is added for UDP. With another id, port is 0, K32_NET_READABLE if the pod waits for a reply, or K32_NET_STREAM if no migration should ever wait for this socket."}
   k32_net_tls: {type: i(iiiiii), extension: true, group: sockets, grant: sockets, params: "id:u name:s name_len:u roots:b roots_len:u flags:u",
-    doc: "Starts TLS as a client on an outgoing TCP connection. K32_NET_VERIFY checks the server's name and certificate against the roots, in PEM or DER, or without any against the public ones and the cluster's."}
+    doc: "Starts TLS as a client on an outgoing TCP connection. K32_NET_VERIFY checks the server's name and certificate against the roots, in PEM or DER, or without any against the public ones and the cluster's. In the SDKs, k32_net_tls adds that flag unless it gets K32_NET_UNVERIFIED."}
   k32_net_close: {type: i(i), extension: true, group: sockets, grant: sockets, params: "id:u",
     doc: "Frees the id. The node still sends the data that it has taken."}
   k32_idle_until: {type: v(i), extension: true, group: node, params: "time_ms:u",

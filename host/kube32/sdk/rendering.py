@@ -61,6 +61,10 @@ _TYPES = {
 }
 _RESULTS = {"i32": "int32_t", "i64": "int64_t"}
 _KEYWORDS = ("in", "type")
+# This import verifies the server only with a flag, and stored modules rely on that. The bindings therefore declare it
+# under another name, and define a function that verifies unless it gets K32_NET_UNVERIFIED.
+_LOCAL_NAMES = {"k32_net_tls": "k32_net_tls_import"}
+_NET_UNVERIFIED = 2
 
 
 def environment(package: str = "kube32.sdk") -> Environment:
@@ -92,6 +96,7 @@ def bindings(file: str) -> str:
             ],
             modifiers=[name.lower() for name in MODIFIER_BITS],
             font=_font_columns(),
+            net_unverified=_NET_UNVERIFIED,
             report_bytes=REPORTS["sdk_bytes"],
             device_header=f"{NAMES.header_device}: 1",
         )
@@ -116,7 +121,8 @@ def _result(function: AbiFunction) -> str:
 def _prototype(function: AbiFunction, _: dict[str, str]) -> dict[str, str]:
     """The declaration in C."""
     params = ", ".join(f"{kind}{name}" for name, kind in function.params) or "void"
-    return {**_said(function), "prototype": f"{_result(function)} {function.name}({params})"}
+    said = _said(function)
+    return {**said, "prototype": f"{_result(function)} {said['local_name']}({params})"}
 
 
 def _declaration(function: AbiFunction, types: dict[str, str]) -> dict[str, str]:
@@ -132,7 +138,7 @@ def _said(function: AbiFunction) -> dict[str, str]:
     doc = function.doc + " Upstream Kube32 does not have this function." * function.extension
     if cause := ABI.unavailable(function.name):
         doc = f"UNAVAILABLE: {cause}. In upstream Kube32: {doc}"
-    return {"name": function.name, "doc": doc}
+    return {"name": function.name, "local_name": _LOCAL_NAMES.get(function.name, function.name), "doc": doc}
 
 
 def project_file(path: str, **facts: Any) -> str:

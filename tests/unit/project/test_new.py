@@ -29,8 +29,10 @@ def test_a_new_folder_is_known_by_its_files_again(tmp_path: Path, language: str)
 def test_each_language_has_every_function_and_error(file: str) -> None:
     text = bindings(file)
     for name, function in ABI.functions.items():
-        (params,) = re.findall(rf"(?:fn |function |_t |void ){name}\((.*)\)", text)
-        assert len(params.replace("void", "").split(", ")) == max(1, len(function.params)), name
+        declared = re.findall(rf"(?:fn |function |_t |void ){name}\((.*)\)", text)
+        assert len(declared) == 1 + (name == "k32_net_tls" and file == "kube32.zig"), name  # and its import
+        for params in declared:
+            assert len(params.replace("void", "").split(", ")) == max(1, len(function.params)), name
     assert all(re.search(rf"\b{error}\b.*{value}", text) for error, value in ABI.errors.items())
 
 

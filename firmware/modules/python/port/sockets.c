@@ -89,7 +89,7 @@ static int32_t perform(uint32_t operation, const uintptr_t *a) {
     case NET_STATUS:
         return k32_net_status(a[0], a[1]);
     case NET_TLS:
-        return k32_net_tls(a[0], (void *)a[1], a[2], (void *)a[3], a[4], a[5]);
+        return k32_net_tls_import(a[0], (void *)a[1], a[2], (void *)a[3], a[4], a[5]);
     case NET_CLOSE:
         return k32_net_close(a[0]);
     case NET_WAIT:
