@@ -54,13 +54,15 @@ bool is_loop(const proxy::PodRequest &request, const PodWorker &pod) {
     return false;
 }
 
-// Whether a pod of another namespace calls a driver or rules. The caller's node appends it to the chain.
+// Whether a pod of another namespace calls a driver, rules or a page. The caller's node appends it to the
+// chain.
 bool is_foreign(const proxy::PodRequest &request, const PodWorker &pod) {
     for (const auto &[name, value] : request.headers) {
         if (net::same_name(name, names::header_chain) &&
             before_first(after_last(value, ','), '/') != pod.space()) {
             const JsonView labels = (*pod.pod())["metadata"]["labels"];
-            return labels[names::label_driver] || labels[names::label_rules];
+            return labels[names::label_driver] || labels[names::label_rules] ||
+                   labels[names::label_component].is(names::component_page);
         }
     }
     return false;

@@ -58,21 +58,75 @@ bool is_local(std::string_view host) {
     return !contains(name, ".") || is_digits(after_last(name, '.'));
 }
 
-// Why a browser's request is refused, or nothing. Browsers send Sec-Fetch-Site only to https and to
-// localhost. Elsewhere, Origin must name the Host. A GET has no Origin, but no page can remove
-// Accept-Language.
-std::string_view refusal_of_page(const net::RequestHead &request, const ServicePort &port) {
-    const bool is_command = port.is_device && request.method != "GET" && request.method != "HEAD";
+// `entries` are separated by commas, and * stands for any name.
+bool is_listed(std::string_view name, std::string_view entries) {
+    while (!entries.empty()) {
+        const std::string_view entry = stripped(consume_until(entries, ','));
+        if (entry == "*" || (!name.empty() && net::same_name(entry, name))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+// The value of a header, or "".
+[[gnu::noinline]] std::string_view header_of(const net::RequestHead &request, const char *name) {
+    return request.headers.find(name).value_or("");
+}
+
+// Browsers send Sec-Fetch-Site only to https and to localhost. Elsewhere, Origin or Referer must name the
+// Host. A page can hide both in a GET, which then differs from a bookmark only by the lack of the SameSite
+// cookie.
+bool is_from_other_site(const net::RequestHead &request, const ServicePort &port, bool is_read) {
+    const std::string_view source = request.headers.find("origin").value_or(header_of(request, "referer"));
+    const std::string_view origin = source.substr(0, source.find('/', source.find('/') + 2));
+    if (is_listed(origin, port.origins)) {
+        return false;
+    }
     if (const auto site = request.headers.find("sec-fetch-site")) {
-        return !is_command || *site == "same-origin" || *site == "none" ? "" : text::devices::cross_site.text;
+        return *site != "same-origin" && *site != "none";
     }
-    const auto origin = request.headers.find("origin");
-    const std::string_view host = request.headers.find("host").value_or("");
-    if (is_command && origin && !net::same_name(after_last(*origin, '/'), host)) {
-        return text::devices::cross_site.text;
+    if (!origin.empty()) {
+        return !net::same_name(after_last(origin, '/'), header_of(request, "host"));
     }
-    const bool is_browser = origin || request.headers.find("accept-language");
-    return !is_browser || port.names_host || is_local(host) ? "" : text::devices::unnamed_host.text;
+    const bool is_browser =
+        request.headers.find("accept-language") && header_of(request, "user-agent").starts_with("Mozilla/");
+    return is_browser && is_read && !contains(header_of(request, "cookie"), names::visit_cookie);
+}
+
+// Whether a browser uses a host name that may belong to another site. No page can remove Accept-Language.
+bool may_be_rebound(const net::RequestHead &request, const ServicePort &port) {
+    const std::string_view host = header_of(request, "host");
+    const bool is_plain_browser = !request.headers.find("sec-fetch-site") &&
+                                  (request.headers.find("origin") || request.headers.find("accept-language"));
+    return is_plain_browser && !is_local(host) && !is_listed(before_first(host, ':'), port.hosts);
+}
+
+// Writes the response to a browser's request that the Service does not admit. Returns whether it has.
+bool refuse_browser(const net::RequestHead &request, const ServicePort &port, PodAnswer &refusal) {
+    const bool has_origins = !port.origins.empty();
+    if (!port.is_device && !port.is_page && !has_origins) {
+        return false;
+    }
+    const bool is_read = request.method == "GET" || request.method == "HEAD";
+    // A program may act on any GET. Only its front page is open to links from other sites.
+    const bool is_guarded = is_read ? has_origins && request.target != "/" : port.is_device || has_origins;
+    const bool is_foreign = is_guarded && is_from_other_site(request, port, is_read);
+    const bool is_command = is_foreign && !is_read;
+    if (is_command || (!port.names_host && may_be_rebound(request, port))) {
+        refusal =
+            in_words(403, is_command ? text::devices::cross_site.text : text::devices::unnamed_host.text);
+        return true;
+    }
+    if (is_foreign) {
+        // The page's link repeats the request from the Service's own origin. The cookie spares bookmarks that
+        // step.
+        refusal = in_text(403, "text/html", text::devices::cross_site_link.text);
+        refusal.headers.emplace_back("X-Frame-Options", "DENY");
+        refusal.headers.emplace_back("Set-Cookie", names::visit_cookie);
+        refusal.headers.back().second += "; Path=/; Max-Age=34560000; SameSite=Strict";
+    }
+    return is_foreign;
 }
 
 enum class Got : uint8_t { whole, too_large, too_much, late, broken };
@@ -204,13 +258,8 @@ async::Task<PodAnswer> Door::ask(net::Exchange &exchange) {
     }
     PodAnswer instead;
     const std::optional<ServicePort> port = choose(exchange, path, instead);
-    if (!port) {
+    if (!port || refuse_browser(exchange.request, *port, instead)) {
         co_return instead;
-    }
-    const std::string_view refusal =
-        port->is_device || port->is_page ? refusal_of_page(exchange.request, *port) : "";
-    if (!refusal.empty()) {
-        co_return in_words(403, refusal);
     }
     Room room(body_bytes_);
     const Got got = co_await read_body(loop_, exchange, room, request.body);

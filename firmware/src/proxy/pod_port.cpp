@@ -76,7 +76,7 @@ std::optional<ServicePort> PodPort::choose(const net::Exchange &exchange, std::s
         return std::nullopt;
     }
     if (path == "/healthz") {
-        instead = in_plain_text("ok");
+        instead = in_text(200, "text/plain", "ok");
         return std::nullopt;
     }
     std::string asked(exchange.request.headers.find(names::header_pod).value_or(""));

@@ -71,8 +71,8 @@ PodAnswer in_words(uint32_t status, std::string_view message) {
     return made(status, text.take(), status == 503 ? uint32_t(limits::pod_retry_after_s) : 0);
 }
 
-PodAnswer in_plain_text(std::string_view text) {
-    return made(200, std::string(text), 0, "text/plain");
+PodAnswer in_text(uint32_t status, std::string_view type, std::string_view text) {
+    return made(status, std::string(text), 0, type);
 }
 
 PodAnswer in_its_place(PodAnswer missed, std::string_view service) {

@@ -107,6 +107,8 @@ ServicePort read(JsonView service, JsonView row) {
     port.is_device = service["device"].is("true");
     port.is_page = service["page"].is("true");
     port.streams = service["streams"].text();
+    port.origins = service["origins"].text();
+    port.hosts = service["hosts"].text();
     for (const JsonView endpoint : row["endpoints"]) {
         port.endpoints.push_back({endpoint["pod"].text(), endpoint["node"].text()});
     }

@@ -38,9 +38,12 @@ lists:
   # An annotation of an Ingress or a LoadBalancer Service restricts access if its key contains a word of
   # `proxy_words`, and the part after the slash contains one of `guard_words` and none of `guard_exceptions`.
   # With a value of `open_values` it asks for nothing, nor with 0.0.0.0/0 if its name has one of `allow_list_words`.
-  # Under any other key, such as that of an unknown controller, only a name with one of `access_words` counts, in which
-  # "author" is not "auth". Case is ignored.
-  access_words: [auth, oidc, jwt, api-key, apikey, allowlist, allow-list, denylist, deny-list, blocklist, whitelist, blacklist, source-range]
+  # Any other key, such as that of an unknown controller, restricts access if it contains one of `access_words` after a
+  # dot has been put before it. There, "author" is not "auth". Case is ignored.
+  access_words: [auth, oidc, jwt, api-key, apikey, allowlist, allow-list, denylist, deny-list, blocklist, whitelist, blacklist, source-range,
+                 login, signin, sign-in, .sso, /sso, -sso, saml, ldap, htpasswd, mtls, client-cert, require-, restrict, access-polic, access-list, allowed-]
+  # The starts of the annotations that only record something. Every other annotation of such an object gets a warning.
+  record_annotations: [kubectl.kubernetes.io/, kubernetes.io/ingress.class, kubernetes.io/description, kubernetes.io/change-cause, meta.helm.sh/]
   proxy_words: [ingress, load-balancer, loadbalancer, nginx, haproxy, traefik, konghq, contour, apisix, zalando, openshift,
                 gke.io, higress, ngrok, cilium, f5.com, citrix]
   guard_words: [auth, oidc, jwt, api-key, apikey, satisfy,

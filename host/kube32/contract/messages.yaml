@@ -396,7 +396,7 @@ probes:
 
 answers:
   loop:              "pod {pod} is already serving this call chain"
-  foreign_caller:    "pod {pod} runs a Device or rules, and takes calls only from its own namespace; use the API server's proxy, an Ingress or a NodePort"
+  foreign_caller:    "pod {pod} runs a Device, rules or a page, and takes calls only from its own namespace; use the API server's proxy, an Ingress or a NodePort"
   port_forwards:     "{limit} clients are already forwarding ports; try again later"
   frozen:            "pod {pod} is frozen; try again in 1 s"
   not_running:       "pod {pod} is not running"

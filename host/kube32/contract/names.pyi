@@ -149,6 +149,7 @@ class Names:
     """['DISPLAY', 'KEYBOARD', 'SPEAKER', 'SD', 'CHIP_TEMP']"""
     idle_annotations: Final[dict[str, str]]
     """{'kube32.io/wasm-stack': 'each module has as much stack as its node gives to one', 'kube32.io/core': 'the node chooses the core', 'kube32.io/prefer-nodes': 'use a preferred nodeAffinity', 'kube32.io/event-stream': 'only an Ingress or a Service has streams', 'kube32.io/cluster-telemetry': 'ask the API server, as kubectl top does', 'kube32.io/stats-topic': 'requests are not counted', 'kube32.io/placement=hardware': 'pods do not follow their hardware, so this one needs a node with all its devices', 'kube32.io/rmt-rx': 'receive pulses with the resource esp32.io/edges'}"""
+    visit_cookie: Final = "kube32_visit=1"
     local_domains: Final[list[str]]
     """['.local', '.localhost', '.localdomain', '.internal', '.home.arpa', '.home', '.lan']"""
     migration_policies: Final[list[str]]
@@ -176,6 +177,8 @@ class Names:
     """['.svc', '.svc.cluster.local']"""
     ingress_class: Final = "kube32"
     ingress_controller: Final = "kube32.io/ingress"
+    ann_allowed_origins: Final = "kube32.io/allowed-origins"
+    ann_allowed_hosts: Final = "kube32.io/allowed-hosts"
     ann_event_stream: Final = "kube32.io/event-stream"
     presence_topic: Final = "kube32.presence"
     telemetry_topic: Final = "kube32.cluster"

@@ -896,6 +896,7 @@ names:
     kube32.io/stats-topic: "requests are not counted"
     kube32.io/placement=hardware: "pods do not follow their hardware, so this one needs a node with all its devices"
     kube32.io/rmt-rx: "receive pulses with the resource esp32.io/edges"
+  visit_cookie: kube32_visit=1                   # a browser sends it only with the requests that no other site has caused
   local_domains: [.local, .localhost, .localdomain, .internal, .home.arpa, .home, .lan]   # no public DNS server can serve these
   migration_policies: [OnDrain, Never, Auto]
   placements: [fastest, hardware]
@@ -918,6 +919,8 @@ names:
   service_domains: [".svc", ".svc.cluster.local"]
   ingress_class: kube32                          # the default IngressClass and its controller
   ingress_controller: kube32.io/ingress
+  ann_allowed_origins: kube32.io/allowed-origins # of a Service: the only sites whose pages may call it, as self,ORIGIN,... or *
+  ann_allowed_hosts: kube32.io/allowed-hosts     # of a Service: the public host names under which browsers reach it, as HOST,... or *
   ann_event_stream: kube32.io/event-stream       # of an Ingress or a Service: PATH=TOPIC,TOPIC;PATH=...
   presence_topic: kube32.presence                # of a stream: the number of viewers
   telemetry_topic: kube32.cluster                # upstream's telemetry, which nothing publishes here

@@ -365,9 +365,11 @@ class Devices:
     def strapping(self, *, pin: object, effect: object) -> str:
         """GPIO {pin} is a strapping pin: {effect}; use another pin if the part can pull it to that level"""
     def cross_site(self) -> str:
-        """a Device takes no commands from the pages of other sites"""
+        """this Service takes no commands from the pages of other sites; a project lists its program's exceptions under origins"""
+    def cross_site_link(self) -> str:
+        """<!doctype html><meta name=viewport content=\"width=device-width\"><p>Another site may have sent you to this address. <a href=\"\">Open it</a> only if you meant to."""
     def unnamed_host(self) -> str:
-        """a browser reaches a Device or a project's page at a public host name only if an Ingress rule names that host"""
+        """a browser cannot use this public host name; list it under hosts in devices.yaml, or name it in an Ingress rule"""
     def no_node(self, *, name: object) -> str:
         """there is no node \"{name}\": see kubectl get nodes"""
     def name_taken(self, *, kind: object, name: object) -> str:
@@ -1749,7 +1751,7 @@ class Answers:
     def loop(self, *, pod: object) -> str:
         """pod {pod} is already serving this call chain"""
     def foreign_caller(self, *, pod: object) -> str:
-        """pod {pod} runs a Device or rules, and takes calls only from its own namespace; use the API server's proxy, an Ingress or a NodePort"""
+        """pod {pod} runs a Device, rules or a page, and takes calls only from its own namespace; use the API server's proxy, an Ingress or a NodePort"""
     def port_forwards(self, *, limit: object) -> str:
         """{limit} clients are already forwarding ports; try again later"""
     def frozen(self, *, pod: object) -> str:

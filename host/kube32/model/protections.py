@@ -36,6 +36,11 @@ def is_limited_to_address(port: Obj) -> bool:
     return bool(port.get("hostPort")) and port.get("hostIP") not in (None, "", _EVERY_ADDRESS)
 
 
+def is_own_annotation(key: str) -> bool:
+    """Whether the key is in one of Kube32's domains."""
+    return key.partition("/")[0].endswith("kube32.io")
+
+
 def _of_ingress(ingress: Obj) -> _Found:
     yield from _of_annotations(ingress)
     if spec_of(ingress).get("tls"):
@@ -51,7 +56,7 @@ def _of_load_balancer(service: Obj) -> _Found:
 
 def _of_annotations(obj: Obj) -> _Found:
     for key, value in sorted((metadata_of(obj).get("annotations") or {}).items()):
-        if _restricts(key.lower(), (value or "").lower()):
+        if not is_own_annotation(key) and _restricts(key.lower(), (value or "").lower()):
             yield f"metadata.annotations[{key}]", text.protections.annotation()
 
 
@@ -64,8 +69,8 @@ def _restricts(key: str, value: str) -> bool:
     if _has_word(key, "proxy_words"):
         is_guard = _has_word(name, "guard_words")
     else:
-        names_author = "author" in name and "authori" not in name
-        is_guard = _has_word(name, "access_words") and not names_author
+        names_author = "author" in key and "authori" not in key
+        is_guard = _has_word(f".{key}", "access_words") and not names_author
     return is_guard and not _has_word(name, "guard_exceptions") and value not in ("", *LISTS["open_values"])
 
 

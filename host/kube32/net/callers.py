@@ -21,5 +21,5 @@ def operates_devices(labels: Mapping[str, str]) -> bool:
 
 
 def is_foreign(caller: str, namespace: str, labels: Mapping[str, str]) -> bool:
-    """Whether `caller`, which is NAMESPACE/NAME or "" for no pod, calls a driver or rules of another namespace."""
-    return bool(caller) and caller.partition("/")[0] != namespace and runs_device_or_rules(labels)
+    """Whether `caller` (NAMESPACE/NAME, or "" for no pod) calls a driver, rules or a page of another namespace."""
+    return bool(caller) and caller.partition("/")[0] != namespace and operates_devices(labels)

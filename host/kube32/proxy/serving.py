@@ -11,7 +11,7 @@ from kube32.contract import CONSTANTS, Limits, text
 from kube32.net.headers import FOR_PODS
 from kube32.net.pod_failures import failure_in_words, pod_failure
 from kube32.net.urls import path_fault
-from kube32.proxy._origins import refusal_of_page
+from kube32.proxy._origins import refusal_of_browser
 from kube32.proxy.forward import Forwarder, NoAnswer
 from kube32.proxy.http.messages import Request
 from kube32.proxy.http.reader import too_busy
@@ -98,10 +98,8 @@ class Listener(HttpListener):
             return always(failed(failure_in_words(HTTPStatus.NOT_FOUND, words)))
         key = backend.namespace, backend.service, backend.port
         port = self._forwarder.table.find(*key)
-        if port and (port.is_device or port.is_page):
-            cause = refusal_of_page(request, is_device=port.is_device, names_host=backend.names_host)
-            if cause:
-                return always(failed(failure_in_words(HTTPStatus.FORBIDDEN, cause)))
+        if port and (refused := refusal_of_browser(request, port, names_host=backend.names_host)):
+            return always(refused)
         has_streams = backend.topics or (port and port.streams)
         if has_streams and request.method == "GET" and (feed := self._feed(host, path)):
             return partial(self._view, key, feed, partial(self._feed, host, path))

@@ -37,6 +37,7 @@ class ServicePort:
 
     `sticky`: a client's requests all go to the same pod, while there is that pod. `address` is the Service's clusterIP,
     "" if it has none. `is_device`: the Service selects the drivers of Devices. `is_page`: it selects a project's page.
+    `origins` and `hosts` are the entries of its annotations kube32.io/allowed-origins and kube32.io/allowed-hosts.
     """
 
     namespace: str
@@ -51,6 +52,8 @@ class ServicePort:
     is_device: bool = False
     streams: Streams = field(default_factory=dict, hash=False)
     is_page: bool = False
+    origins: tuple[str, ...] = ()
+    hosts: tuple[str, ...] = ()
 
     @property
     def key(self) -> tuple[str, str, int]:
@@ -154,6 +157,8 @@ def _ports(service: Obj) -> Iterator[ServicePort]:
             service.get("device") is True,
             event_streams.parse(_text(service.get("streams", ""))),
             service.get("page") is True,
+            _entries(service.get("origins", "")),
+            _entries(service.get("hosts", "")),
         )
 
 
@@ -181,6 +186,11 @@ def _text(value: Any) -> str:
     if not isinstance(value, str):
         raise TableError(f"the route table has {value!r} where a string is expected")
     return value
+
+
+def _entries(value: Any) -> tuple[str, ...]:
+    listed = _text(value).lower()
+    return tuple(entry.strip() for entry in listed.split(",")) if listed else ()
 
 
 def _port(value: Any) -> int:

@@ -72,7 +72,7 @@ class Pods {
 
 PodAnswer in_its_place(const abi::Answer &answer);
 PodAnswer in_words(uint32_t status, std::string_view message);
-PodAnswer in_plain_text(std::string_view text); // 200
+PodAnswer in_text(uint32_t status, std::string_view type, std::string_view text);
 // For a request that no pod has answered; `service` as the client knows it.
 PodAnswer in_its_place(PodAnswer missed, std::string_view service);
 

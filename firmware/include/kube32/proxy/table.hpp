@@ -29,6 +29,8 @@ struct ServicePort {
     bool is_device = false;  // the Service selects the drivers of Devices
     bool is_page = false;    // it selects a project's page
     std::string streams;     // the annotation kube32.io/event-stream
+    std::string origins;     // the annotation kube32.io/allowed-origins
+    std::string hosts;       // the annotation kube32.io/allowed-hosts
     bool names_host = false; // the Ingress rule that has led here is not for any host
 
     bool is_pod() const { return port == 0; }

@@ -29,6 +29,7 @@ class IdleFinder {
     [[gnu::noinline]] void check_idle(const SchemaField &field, const Cursor &member);
     void check_fields(const Shape &shape, const Cursor &object);
     void check_annotations(const Value &carrier);
+    void check_foreign_annotations(const Value &object);
 
     const Value &known_;
     const bool has_streams_;
@@ -127,6 +128,19 @@ void IdleFinder::check_annotations(const Value &carrier) {
     }
 }
 
+// An annotation of an Ingress or a LoadBalancer is usually meant for a controller that Kube32 does not have.
+void IdleFinder::check_foreign_annotations(const Value &object) {
+    for (const Member &member : object.at("metadata.annotations")) {
+        bool is_known = before_first(member.key(), '/').ends_with("kube32.io");
+        for (const std::string_view start : admission::record_annotations) {
+            is_known = is_known || member.key().starts_with(start);
+        }
+        if (!is_known) {
+            warn(text::warnings::annotation, member.key());
+        }
+    }
+}
+
 // Whether the new pod of a rollout would wait for pins that the old one holds.
 bool waits_for_own_pins(const Value &spec) {
     const Value &surge = spec.at("strategy.rollingUpdate.maxSurge");
@@ -181,14 +195,10 @@ IdleFinder::IdleFinder(const Resource &resource, const Value &object, const Valu
             }
         }
     } else if (resource.id == Kind::Ingress) {
-        // Rewrites, timeouts and the like, which other Ingress controllers read.
-        for (const Member &member : object.at("metadata.annotations")) {
-            if (before_first(member.key(), '/').ends_with("ingress.kubernetes.io")) {
-                warn(text::warnings::annotation, member.key());
-            }
-        }
+        check_foreign_annotations(object);
     } else if (resource.id == Kind::Service && object.is("spec.type", "LoadBalancer") &&
                !object.at("spec.loadBalancerClass")) {
+        check_foreign_annotations(object);
         warn(text::warnings::load_balancer);
     }
     if (resource.id == Kind::Device) {

@@ -14,6 +14,10 @@ bool runs_device_or_rules(const Value &pod) {
     return labels_of(pod).has(names::label_driver) || labels_of(pod).has(names::label_rules);
 }
 
+bool operates_devices(const Value &pod) {
+    return runs_device_or_rules(pod) || labels_of(pod)[names::label_component] == names::component_page;
+}
+
 // The node appends the last entry itself, so neither a pod nor a client can choose it.
 std::string_view last_entry(const Call &call, std::string_view header) {
     return stripped(after_last(call.exchange->request.headers.find(header).value_or(""), ','));
@@ -25,8 +29,7 @@ Failure check_forwarded(const Call &call, std::string_view name, const Value &po
     const Cluster &cluster = call.cluster;
     const Value pod = cluster.get(Kind::Pod, call.ns, name);
     const std::string_view caller = last_entry(call, names::header_chain);
-    const bool is_reserved = !caller.empty() && runs_device_or_rules(pod);
-    if (is_reserved && before_first(caller, '/') != call.ns) {
+    if (!caller.empty() && operates_devices(pod) && before_first(caller, '/') != call.ns) {
         return {403, say(text::answers::foreign_caller, name)};
     }
     if (!pod || !is_isolated(cluster, pod)) {
@@ -41,9 +44,7 @@ Failure check_forwarded(const Call &call, std::string_view name, const Value &po
         const Value space = cluster.get(Kind::Namespace, before_first(caller, '/'));
         from.namespace_labels = labels_of(space);
     }
-    const bool operates_devices = runs_device_or_rules(from.pod) ||
-                                  labels_of(from.pod)[names::label_component] == names::component_page;
-    if ((is_reserved && operates_devices) || admits(cluster, pod, from)) {
+    if ((runs_device_or_rules(pod) && operates_devices(from.pod)) || admits(cluster, pod, from)) {
         return {};
     }
     return {403, say(text::egress::no_ingress, name, caller.empty() ? from.address : caller)};

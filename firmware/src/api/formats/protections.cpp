@@ -19,6 +19,9 @@ bool has_word(std::string_view name, WordList words) {
 }
 
 bool restricts(std::string_view key, std::string_view value) {
+    if (before_first(key, '/').ends_with("kube32.io")) {
+        return false;
+    }
     const std::string_view name = after_last(key, '/');
     if (name.ends_with("allow-http")) {
         return value != "true";
@@ -26,10 +29,10 @@ bool restricts(std::string_view key, std::string_view value) {
     if (value == "0.0.0.0/0" && has_word(name, admission::allow_list_words)) {
         return false;
     }
-    const bool names_author = contains(name, "author") && !contains(name, "authori");
+    const bool names_author = contains(key, "author") && !contains(key, "authori");
     const bool is_guard = has_word(key, admission::proxy_words)
                               ? has_word(name, admission::guard_words)
-                              : has_word(name, admission::access_words) && !names_author;
+                              : has_word(cat(".", key), admission::access_words) && !names_author;
     return is_guard && !has_word(name, admission::guard_exceptions) && !value.empty() &&
            !admission::open_values.has(value);
 }

@@ -184,12 +184,14 @@ class RouteWriter {
         if (is_closed_ && !is_device && !spec["selector"].has(names::label_rules)) {
             return;
         }
-        write_item(make_json("{address:?,device:?,name:$,namespace:$,page:?,streams:?,ports:[]}",
-                             spec.is("clusterIP", "None") ? Value::none() : spec["clusterIP"], is_device,
-                             name_of(service), namespace_of(service),
-                             spec["selector"][names::label_component] == names::component_page,
-                             annotation(service, names::ann_event_stream)),
-                   2);
+        write_item(
+            make_json("{address:?,device:?,hosts:?,name:$,namespace:$,origins:?,page:?,streams:?,ports:[]}",
+                      spec.is("clusterIP", "None") ? Value::none() : spec["clusterIP"], is_device,
+                      annotation(service, names::ann_allowed_hosts), name_of(service), namespace_of(service),
+                      annotation(service, names::ann_allowed_origins),
+                      spec["selector"][names::label_component] == names::component_page,
+                      annotation(service, names::ann_event_stream)),
+            2);
         const std::vector<PodFacts> pods = pods_of_service(cluster_, service);
         for (const Value &port : spec["ports"]) {
             if (port.is("protocol", "TCP") && !is_full_) {

@@ -19,13 +19,12 @@ from kube32.model.hardware.requests import request_of
 from kube32.model.needs import amounts
 from kube32.model.objects import Obj
 from kube32.model.pins import is_pin
+from kube32.model.protections import is_own_annotation
 from kube32.model.sockets import has_sockets
 
 _TEMPLATES = ("spec", "template")
 KNOWN_ANNOTATIONS = frozenset(value for key, value in vars(NAMES).items() if key.startswith("ann_"))
 _POD_SECURITY = "pod-security.kubernetes.io/"
-# Rewrites, timeouts and the like, which other Ingress controllers read.
-_FOR_OTHER_CONTROLLERS = "ingress.kubernetes.io"
 _SHELLS = LISTS["shells"]
 _CAPABILITIES = frozenset(name for grant in ABI.grants.values() for name in grant.capabilities)
 _CORE_MILLIS = 1000
@@ -78,17 +77,20 @@ def _uses_boot_driven_pin(spec: Obj) -> bool:
 
 
 def _of_networks(kind: str, obj: Obj) -> list[str]:
+    """An annotation of an Ingress or a LoadBalancer is usually meant for a controller that Kube32 does not have."""
     spec = obj.get("spec") or {}
-    if kind == "Service" and spec.get("type") == "LoadBalancer" and not spec.get("loadBalancerClass"):
-        return [text.warnings.load_balancer()]
-    if kind != "Ingress":
+    is_balancer = (
+        kind == "Service" and spec.get("type") == "LoadBalancer" and not spec.get("loadBalancerClass")
+    )
+    if kind != "Ingress" and not is_balancer:
         return []
     names = (obj.get("metadata") or {}).get("annotations") or ()
-    return [
+    found = [
         text.warnings.annotation(name=name)
         for name in names
-        if name.partition("/")[0].endswith(_FOR_OTHER_CONTROLLERS)
+        if not is_own_annotation(name) and not name.startswith(tuple(LISTS["record_annotations"]))
     ]
+    return [*found, text.warnings.load_balancer()] if is_balancer else found
 
 
 def _idle_annotation(name: str, value: str) -> str:

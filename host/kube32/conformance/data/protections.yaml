@@ -12,6 +12,9 @@ ingresses:
   - [201, TRY, Ingress, {annotations: {nginx.ingress.kubernetes.io/whitelist-source-range: 0.0.0.0/0}}]
   - [422, TRY, Ingress, {annotations: {example.com/basic-auth: a, example.com/authorization: a, example.com/ip-allowlist: 192.0.2.1}}]
   - [201, TRY, Ingress, {annotations: {example.com/authors: a, example.com/auth: "off", cert-manager.io/cluster-issuer: a}}]
+  - [422, TRY, Ingress, {annotations: {sso.example.com/require-login: "true"}}]
+  - [422, TRY, Ingress, {annotations: {sso.example.com/enabled: "true", oauth2.example.com/enabled: "true", example.com/saml-idp: a}}]
+  - [201, TRY, Ingress, {annotations: {example.com/members-only: "true", espresso.example.com/processor: a, meta.helm.sh/release-name: a}}]
   - [201, ADD, Ingress]
   - [422, EDIT, Ingress/sample, {annotations: {konghq.com/plugins: a}}]
 services:

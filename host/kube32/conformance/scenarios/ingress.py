@@ -315,3 +315,75 @@ async def rebound_page(s: Session) -> None:
         ("a named host", node, f"page.{s.namespace}", "GET", _BROWSER, 200),
     ):
         s.expect(label, (await listener.ask("/", host, method, headers)).code, code)
+
+
+async def _node_port(s: Session, selector: Obj, annotations: Obj) -> Listener:
+    """The NodePort of a new Service with the name `open`."""
+    node = await listeners.ingress(s)
+    spec = {"type": "NodePort", "selector": selector, "ports": [{"port": 80}]}
+    service = await s.create("Service", "open", spec=spec, metadata={"annotations": annotations})
+    node_port = Listener(s, node.host, service["spec"]["ports"][0]["nodePort"])
+    await node_port.until(200)
+    return node_port
+
+
+@scenario("Service", on_node=True, pods=1, may_skip=True)
+async def allowed_origins(s: Session) -> None:
+    """Only a program's own pages, the listed origins and the browser's user can send it a request."""
+    await _backend(s, "web")
+    port = await _node_port(s, {"app": "web"}, {NAMES.ann_allowed_origins: "self, https://panel.example"})
+    browser = f"{_BROWSER}User-Agent: Mozilla/5.0\r\n"
+    visitor = f"{browser}Cookie: a=b; {NAMES.visit_cookie}\r\n"
+    for label, method, target, headers, code in (
+        ("curl", "POST", "/on", "", 200),
+        ("an app that names a language", "GET", "/on", f"{_BROWSER}User-Agent: Shortcuts\r\n", 200),
+        ("its own form", "POST", "/on", f"{browser}Origin: http://shed.local:81\r\n", 200),
+        ("its own link", "GET", "/on", f"{browser}Referer: http://shed.local:81/a/b\r\n", 200),
+        ("another site's form", "POST", "/", f"{browser}Origin: http://other.example\r\n", 403),
+        ("another port's form", "POST", "/on", f"{visitor}Origin: http://shed.local\r\n", 403),
+        ("a sandboxed form", "POST", "/on", f"{browser}Origin: null\r\n", 403),
+        ("a preflight", "OPTIONS", "/on", f"{browser}Origin: http://other.example\r\n", 403),
+        ("an image", "GET", "/on", f"{visitor}Referer: http://other.example/shed.local:81\r\n", 403),
+        ("a query", "GET", "/?led=on", f"{browser}Referer: http://other.example/\r\n", 403),
+        ("a link to the front page", "GET", "/", f"{browser}Referer: http://other.example/\r\n", 200),
+        ("a link without a referrer", "GET", "/on", browser, 403),
+        ("a bookmark", "GET", "/on", visitor, 200),
+        ("another site over TLS", "POST", "/on", f"{browser}Sec-Fetch-Site: cross-site\r\n", 403),
+        ("an image over TLS", "GET", "/on", f"{visitor}Sec-Fetch-Site: same-site\r\n", 403),
+        ("a bookmark over TLS", "GET", "/on", f"{browser}Sec-Fetch-Site: none\r\n", 200),
+        (
+            "a listed origin",
+            "POST",
+            "/on",
+            "Origin: https://panel.example\r\nSec-Fetch-Site: cross-site\r\n",
+            200,
+        ),
+        ("a listed origin's link", "GET", "/on", f"{browser}Referer: https://panel.example/a\r\n", 200),
+        ("a longer origin", "POST", "/on", "Origin: https://panel.example.net\r\n", 403),
+    ):
+        response = await port.ask(target, "shed.local:81", method, headers)
+        s.expect(label, response.code, code)
+        if code == 403:
+            names = ("Content-Type", "Set-Cookie", "X-Frame-Options")
+            s.observe(label, [str(response.body), *map(response.headers.get, names)])
+    s.expect("a public host name", (await port.ask("/", "other.example", "GET", browser)).code, 403)
+    await s.patch("Service", "open", metadata={"annotations": {NAMES.ann_allowed_origins: "*"}})
+    await port.until(200, "/on", method="POST", headers="Origin: http://other.example\r\n")
+
+
+@scenario("Service", on_node=True, pods=1, may_skip=True)
+async def allowed_hosts(s: Session) -> None:
+    """A browser reaches a page under each public host name that its Service lists."""
+    labels = {NAMES.label_component: NAMES.component_page}
+    await _backend(s, "web")
+    await s.patch("Pod", "web", metadata={"labels": labels})
+    port = await _node_port(s, labels, {NAMES.ann_allowed_hosts: "shed.fritz.box, shed.tail1.ts.net"})
+    for host, code in (
+        ("shed.fritz.box:30080", 200),
+        ("Shed.Tail1.TS.net", 200),
+        ("fritz.box", 403),
+        ("shed.fritz.box.example", 403),
+    ):
+        s.expect(host, (await port.ask("/", host, "GET", _BROWSER)).code, code)
+    await s.patch("Service", "open", metadata={"annotations": {NAMES.ann_allowed_hosts: "*"}})
+    await port.until(200, "/", "other.example", headers=_BROWSER)

@@ -108,6 +108,18 @@ async def other_namespaces(s: Session) -> None:
     s.expect("the lamp is on", await _is_lamp_on(s))
 
 
+@scenario("Service", on_node=True, pods=3)
+async def page_of_another_namespace(s: Session) -> None:
+    """A page trusts a caller that is no outside client with its history, so other namespaces cannot call it."""
+    other = await _other_namespace(s)
+    await _caller(s, "page", s.nodes[0], _PAGE)
+    await s.create("Service", "page", spec={"selector": _PAGE, "ports": [{"port": 80}]})
+    url = f"http://page.{s.namespace}.svc/"
+    for name, node in _both_nodes(s).items():
+        stranger = await _caller(other, name, node)
+        await _becomes(s, f"a call from {name}", partial(_result, stranger, url), 403)
+
+
 @scenario("NetworkPolicy", "Service", on_node=True, pods=4)
 async def calls_of_pods(s: Session) -> None:
     """Ingress rules match the caller and the target port, on the pod's node and on another."""

@@ -11,8 +11,9 @@ unit: "must have at most {limit} bytes, and no quote, backslash or control chara
 points: "must be two different numbers"
 driven_at_boot: "the chip drives GPIO {pin} high at every boot, before the firmware starts; use another pin for a relay or other load"
 strapping: "GPIO {pin} is a strapping pin: {effect}; use another pin if the part can pull it to that level"
-cross_site: "a Device takes no commands from the pages of other sites"
-unnamed_host: "a browser reaches a Device or a project's page at a public host name only if an Ingress rule names that host"
+cross_site: "this Service takes no commands from the pages of other sites; a project lists its program's exceptions under origins"
+cross_site_link: '<!doctype html><meta name=viewport content="width=device-width"><p>Another site may have sent you to this address. <a href="">Open it</a> only if you meant to.'
+unnamed_host: "a browser cannot use this public host name; list it under hosts in devices.yaml, or name it in an Ingress rule"
 no_node: 'there is no node "{name}": see kubectl get nodes'
 name_taken: 'the {kind} "{name}" exists and does not belong to this Device'
 replacing: "the driver pod is being replaced"

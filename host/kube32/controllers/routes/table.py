@@ -229,6 +229,10 @@ def _service(service: Obj, slices: list[Obj], late: _Late) -> Obj:
         row["device"] = True
     if selector.get(NAMES.label_component) == NAMES.component_page:
         row["page"] = True
+    if origins := annotation(service, NAMES.ann_allowed_origins):
+        row["origins"] = origins
+    if hosts := annotation(service, NAMES.ann_allowed_hosts):
+        row["hosts"] = hosts
     if streams := annotation(service, NAMES.ann_event_stream):
         row["streams"] = streams
     return row

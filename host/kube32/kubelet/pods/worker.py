@@ -418,8 +418,8 @@ class PodWorker:
 
     def submit(self, call: HttpCall, on_over: Callable[[], None]) -> "asyncio.Future[HttpCall]":
         """Queues a request for the first container that takes requests. Raises NotDelivered, also for one that came
-        through this pod itself: it would wait for its own answer. So ends a chain of many pods too. A driver or rules
-        refuse the calls of other namespaces.
+        through this pod itself: it would wait for its own answer. So ends a chain of many pods too. Drivers, rules
+        and pages refuse the calls of other namespaces.
         """
         chain = next((v.split(",") for k, v in call.headers if k.lower() == _CHAIN), ())
         if chain and is_foreign(chain[-1], self.key[0], labels_of(self.pod)):

@@ -36,10 +36,13 @@ async def test_what_a_tutorial_wants_of_a_load_balancer_and_of_nginx_is_answered
     api: Api,
 ) -> None:
     rewrite = "nginx.ingress.kubernetes.io/rewrite-target"
-    web = ingress("web", annotations={rewrite: "/", "example.com/any": "x"})
+    web = ingress(
+        "web", annotations={rewrite: "/", "example.com/any": "x", "meta.helm.sh/release-name": "web"}
+    )
     answer = await api.send("POST", "/apis/networking.k8s.io/v1/namespaces/default/ingresses", web)
     assert f"annotation {rewrite} has no effect" in answer.headers["Warning"]
-    assert answer.headers["Warning"].count("299") == 1
+    assert "annotation example.com/any has no effect" in answer.headers["Warning"]
+    assert answer.headers["Warning"].count("299") == 2
     balanced = {
         "apiVersion": "v1",
         "kind": "Service",
