@@ -38,6 +38,7 @@ def restore(
     revoke: tuple[str, ...],
     offline: bool,
     partial: bool,
+    outputs_on: bool,
     wait: float,
     file: Path | None,
     port: Any,
@@ -47,7 +48,7 @@ def restore(
     FILE is from kube32-cli backup create. The board becomes the control plane, with the old one's name and
     plaintext port. kubectl switches to its context. --replace also discards the pods of a worker.
     """
-    from kube32.backup import archive, startup
+    from kube32.backup import archive, refill, startup
     from kube32_build.device import kubeconfig as contexts
     from kube32_build.device import provisioning, restoring
     from kube32_build.device.ports import whereabouts
@@ -61,8 +62,9 @@ def restore(
             provisioning.check(settings)
             restoring.check_running_board(port, settings)
             prepared = restoring.prepare(
-                port, backup, settings.name, Choices(replace, revoke, offline, partial)
+                port, backup, settings.name, Choices(replace, revoke, offline, partial, outputs_on)
             )
+            refill.run(prepared.plan)
     except BackupError as error:
         raise UserError(f"{error}. Nothing was written") from None
     # The role comes first: a worker would use the cluster's modules partition as its cache.

@@ -3,11 +3,11 @@
 import time
 from dataclasses import dataclass
 
-from kube32.backup import images, plan, startup
+from kube32.backup import flash_files, images, plan, startup
 from kube32.backup.model import Backup
 from kube32.backup.options import Choices
 from kube32.boards.components import CONTROL_PLANE
-from kube32.boards.partition_table import Partition
+from kube32.boards.partition_table import Partition, storage_problem
 from kube32.client.mdns import host_of
 from kube32.console.errors import UserError
 from kube32_build.device import identity, journals, provisioning
@@ -32,6 +32,7 @@ class Prepared:
     journal: Partition
     modules: Partition
     mac: str
+    storage: Partition | None
 
 
 def check_running_board(port: Port, wanted: provisioning.Settings) -> None:
@@ -81,19 +82,27 @@ def _prepare(loader: Loader, backup: Backup, name: str, choices: Choices) -> Pre
     before = loader.read(journal.offset, journal.size)
     if images.has_cluster(before) and not choices.replace:
         raise UserError(_HAS_CLUSTER, Exit.BOARD)
+    storage = next((one for one in layout if one.name == "storage" and not storage_problem(one)), None)
+    has_files = any(backup.volumes.get(node) for node in backup.source.own_nodes)
     target = plan.Target(
         (name,),
         plan.board_limits(loader.facts.psram_bytes or 0),
         journals.revision(before),
         images.saved_states(before),
         images.credential_files(before),
+        (images.saved_levels(before),),
+        loader.read(storage.offset, flash_files.PARTITION_BYTES) if storage and has_files else b"",
     )
     # The board is in its loader now, so it does not count as a control plane that still runs.
     planned = plan.prepare(backup, target, choices)
     planned.notes.extend(_unreachable(backup, name))
-    return Prepared(
-        planned, images.build(planned, journal.size, modules.size), journal, modules, loader.facts.mac
-    )
+    if planned.flash_storage is not None:
+        planned.notes.append(
+            "The files of PVCs are in the board's flash. A board with a card slot reads only its card: insert the old "
+            "one, or use kube32-cli backup restore-state."
+        )
+    made = images.build(planned, journal.size, modules.size)
+    return Prepared(planned, made, journal, modules, loader.facts.mac, storage)
 
 
 def _unreachable(backup: Backup, name: str) -> list[str]:
@@ -112,7 +121,7 @@ def _unreachable(backup: Backup, name: str) -> list[str]:
 
 
 def write(port: Port, prepared: Prepared, screen: Terminal) -> None:
-    """Writes both partitions, and starts the board. Raises UserError.
+    """Writes the partitions, and starts the board. Raises UserError.
 
     If it is interrupted, the board serves no part of either cluster with a CA that the workers trust.
     """
@@ -127,6 +136,8 @@ def write(port: Port, prepared: Prepared, screen: Terminal) -> None:
             before = loader.read(journal.offset, journal.size)
             if images.has_cluster(before):
                 screen.say(f"The replaced cluster's journal is in {journals.save(before, prepared.mac)}.")
+            if prepared.storage and prepared.plan.flash_storage is not None:
+                loader.write(prepared.storage.offset, prepared.plan.flash_storage)
             for offset in images.authority_sectors(before):
                 loader.erase(journal.offset + offset, SECTOR)
             loader.erase(journal.offset, journal.size)

@@ -55,6 +55,14 @@ Error check_keys(const Drivers &drivers, std::string_view codes) {
 
 } // namespace
 
+std::string Board::saved_outputs() const {
+    return drivers_->saved_outputs.lines();
+}
+
+int32_t Board::put_saved_output(std::string_view line) {
+    return drivers_->saved_outputs.put(line);
+}
+
 const Layout *find_layout(std::string_view name) {
     for (const Layout &layout : layouts) {
         if (layout.name == name || (name == "generic" && layout.name.starts_with("devkit"))) {

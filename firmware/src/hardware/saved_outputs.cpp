@@ -14,12 +14,41 @@ std::string SavedOutputs::path_of(uint32_t pin) const {
     return folder + "/" + decimal(pin);
 }
 
-int32_t SavedOutputs::load(uint32_t pin, std::string_view holder) const {
+std::string SavedOutputs::content_of(uint32_t pin) const {
     const platform::KeptFile file(path_of(pin));
     std::string_view content = as_text(file.content());
     for (const Pending &newer : pending_) {
         content = newer.pin == pin ? newer.content : content;
     }
+    return std::string(content);
+}
+
+std::string SavedOutputs::lines() const {
+    std::string text;
+    for (uint32_t pin = 0; pin < pin_count; pin++) {
+        if (const std::string content = content_of(pin); !content.empty()) {
+            text.append(decimal(pin)).append(" ").append(content).append("\n");
+        }
+    }
+    return text;
+}
+
+int32_t SavedOutputs::put(std::string_view line) {
+    const bool is_plain = line.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789.- ") == line.npos;
+    const int64_t pin = parse_integer(consume_until(line, ' ')).value_or(-1);
+    const std::string_view holder = consume_until(line, ' ');
+    const int64_t value = parse_integer(line).value_or(-1);
+    if (!is_plain || uint64_t(pin) >= pin_count || holder.empty() || uint64_t(value) > INT32_MAX) {
+        return abi::K32_ERR_INVAL;
+    }
+    save(uint32_t(pin), holder, int32_t(value));
+    flush();
+    return has_failed_ ? int32_t(abi::K32_ERR_IO) : 0;
+}
+
+int32_t SavedOutputs::load(uint32_t pin, std::string_view holder) const {
+    const std::string stored = content_of(pin);
+    std::string_view content = stored;
     const int64_t value = consume_until(content, ' ') == holder ? parse_integer(content).value_or(-1) : -1;
     return value < 0 || value > INT32_MAX ? int32_t(abi::K32_ERR_NOENT) : int32_t(value);
 }

@@ -17,6 +17,9 @@ class SavedOutputs {
     // Both return the result of the host function. `holder` identifies the pod or its controller.
     int32_t save(uint32_t pin, std::string_view holder, int32_t value);
     int32_t load(uint32_t pin, std::string_view holder) const;
+    // These implement Board::saved_outputs and Board::put_saved_output.
+    std::string lines() const;
+    int32_t put(std::string_view line);
 
     std::string folder;
 
@@ -26,6 +29,8 @@ class SavedOutputs {
         std::string content;
     };
     std::string path_of(uint32_t pin) const;
+    // Includes a write that is pending.
+    std::string content_of(uint32_t pin) const;
     // A write that fails stays pending.
     void flush();
     uint64_t wait_ms() const;

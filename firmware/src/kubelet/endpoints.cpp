@@ -128,13 +128,21 @@ async::Task<void> Endpoints::handle(net::Exchange &exchange) {
         async::Task<void> (Endpoints::*answer)(Request request);
     };
     static constexpr Route routes[] = {
-        {"pods", "GET", 1, &Endpoints::pods},           {"stats", "GET", 1, &Endpoints::stats},
-        {"routes", "PUT", 1, &Endpoints::routes},       {"containerLogs", "GET", 4, &Endpoints::logs},
-        {"events", "POST", 3, &Endpoints::events},      {"checkpoint", "POST", 4, &Endpoints::checkpoint},
-        {"blockers", "GET", 4, &Endpoints::blockers},   {"thaw", "POST", 4, &Endpoints::thaw},
-        {"firmware", "", 1, &Endpoints::firmware},      {"capacity", "GET", 1, &Endpoints::capacity},
-        {"footprint", "GET", 4, &Endpoints::footprint}, {"nodeLog", "GET", 1, &Endpoints::own_log},
-        {"preload", "POST", 1, &Endpoints::preload},    {"savedStates", "", 1, &Endpoints::saved_states},
+        {"pods", "GET", 1, &Endpoints::pods},
+        {"stats", "GET", 1, &Endpoints::stats},
+        {"routes", "PUT", 1, &Endpoints::routes},
+        {"containerLogs", "GET", 4, &Endpoints::logs},
+        {"events", "POST", 3, &Endpoints::events},
+        {"checkpoint", "POST", 4, &Endpoints::checkpoint},
+        {"blockers", "GET", 4, &Endpoints::blockers},
+        {"thaw", "POST", 4, &Endpoints::thaw},
+        {"firmware", "", 1, &Endpoints::firmware},
+        {"capacity", "GET", 1, &Endpoints::capacity},
+        {"footprint", "GET", 4, &Endpoints::footprint},
+        {"nodeLog", "GET", 1, &Endpoints::own_log},
+        {"preload", "POST", 1, &Endpoints::preload},
+        {"savedStates", "", 1, &Endpoints::saved_states},
+        {"savedOutputs", "", 1, &Endpoints::saved_outputs},
     };
     const std::string_view first =
         request.segments.empty() ? std::string_view() : std::string_view(request.segments[0]);

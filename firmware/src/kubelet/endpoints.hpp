@@ -44,6 +44,7 @@ class Endpoints final : public net::Handler {
     async::Task<void> events(Request request);
     async::Task<void> stats(Request request);
     async::Task<void> saved_states(Request request);
+    async::Task<void> saved_outputs(Request request);
     async::Task<void> own_log(Request request);
     async::Task<void> pods(Request request);
     async::Task<void> board_hardware(net::Exchange &exchange, std::string_view path, std::string_view query);

@@ -1,4 +1,5 @@
-// The endpoint /savedStates, through which the saved state of workloads is copied and deleted.
+// The endpoints /savedStates and /savedOutputs, through which what workloads have saved is copied and
+// deleted.
 #include "endpoints.hpp"
 
 #include "saved_states.hpp"
@@ -7,6 +8,8 @@
 #include "kube32/generated/abi.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/messages_devices.hpp"
+#include "kube32/generated/messages_hardware.hpp"
+#include "kube32/hardware/board.hpp"
 #include "kube32/platform/files.hpp"
 
 namespace kube32::kubelet {
@@ -56,6 +59,42 @@ async::Task<void> Endpoints::saved_states(Request request) {
         message = text::devices::state_invalid.text;
     }
     co_await refuse(exchange, reason, std::move(message));
+}
+
+async::Task<void> Endpoints::saved_outputs(Request request) {
+    constexpr size_t line_bytes = 96;
+    net::Exchange &exchange = request.exchange;
+    std::string body;
+    const net::Exchange::Got got = co_await exchange.read_all(body, line_bytes);
+    if (got == net::Exchange::Got::broken) {
+        co_return;
+    }
+    const bool is_get = exchange.request.method == "GET";
+    const char *reason = nullptr;
+    if (is_get) {
+        body = node_.hardware != nullptr ? node_.hardware->saved_outputs() : std::string();
+    } else if (exchange.request.method != "PUT") {
+        reason = "MethodNotAllowed";
+        body = words(text::answers::method_unknown, "/savedOutputs", "GET, PUT");
+    } else if (node_.hardware == nullptr) {
+        reason = "NotFound";
+        body = words(text::hardware::no_hardware, node_.facts.name);
+    } else if (const int32_t error = got == net::Exchange::Got::whole ? node_.hardware->put_saved_output(body)
+                                                                      : int32_t(abi::K32_ERR_INVAL);
+               error == abi::K32_ERR_INVAL) {
+        reason = "BadRequest";
+        body = text::devices::state_invalid.text;
+    } else if (error != 0) {
+        reason = "InsufficientStorage";
+        body = words(text::storage::failed, node_.facts.name, "EIO");
+    } else {
+        body = "{}";
+    }
+    if (reason != nullptr) {
+        co_await refuse(exchange, reason, std::move(body));
+    } else {
+        co_await exchange.answer(200, is_get ? std::string_view("text/plain") : client::json_type, body);
+    }
 }
 
 } // namespace kube32::kubelet

@@ -9,23 +9,36 @@ import zlib
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from functools import partial
-from pathlib import Path
+from pathlib import Path, PurePosixPath
 from typing import IO, Any
-from urllib.parse import urlsplit
+from urllib.parse import quote, urlsplit
 
 import orjson
 
 from kube32.backup import credentials
-from kube32.backup.model import FIRMWARE, SIMULATOR, SIMULATOR_LIMITS, Backup, BackupError, Source, typed
+from kube32.backup.model import (
+    FIRMWARE,
+    SIMULATOR,
+    SIMULATOR_LIMITS,
+    Backup,
+    BackupError,
+    Source,
+    Volume,
+    typed,
+)
 from kube32.contract import CONSTANTS, RESOURCES
-from kube32.model import state_records
+from kube32.model import output_levels, state_records
 from kube32.model.names import is_dns_subdomain
 from kube32.model.objects import Obj
+from kube32.model.output_levels import PinLevel
 from kube32.model.state_records import StateRecord
 
 FORMAT, VERSION = "kube32-backup", 1
 DIGEST = re.compile(r"[0-9a-f]{64}")
 MOST_MODULE_BYTES = SIMULATOR_LIMITS.module_bytes
+MOST_FILE_BYTES = SIMULATOR_LIMITS.storage_file_bytes
+_VALUES = "values.json"
+_VOLUME_NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9._-]*")
 _MANIFEST, _CREDENTIALS, _OBJECTS = "backup.json", "credentials.json", "objects.jsonl"
 _LINE = re.compile(rb"\S[^\r\n]*")
 _MAGIC = b"PK\x03\x04"
@@ -47,26 +60,39 @@ def _states_member(node: str) -> str:
     return f"states/{node}"
 
 
+def _file_member(node: str, volume: str, path: str) -> str:
+    return f"volumes/{node}/{volume}/{quote(path)}"
+
+
 class Writer:
     """Writes modules as they arrive, and the rest in `finish`. Without that call, the file is not a backup."""
 
     def __init__(self, archive: zipfile.ZipFile) -> None:
         self._archive = archive
         self.module_sizes: dict[str, int] = {}
-        self.states: dict[str, list[StateRecord]] = {}
-
-    def add_states(self, node: str, records: list[StateRecord]) -> None:
-        """Raises OSError."""
-        self._archive.writestr(_states_member(node), state_records.join(records))
-        self.states[node] = records
 
     def add_module(self, digest: str, data: bytes) -> None:
         """Raises OSError."""
         self._archive.writestr(_module_member(digest), data)
         self.module_sizes[digest] = len(data)
 
-    def finish(self, source: Source, secrets: Obj, objects: dict[str, Obj]) -> None:
+    def _add_values(self, backup: Backup) -> None:
+        for node, records in backup.states.items():
+            self._archive.writestr(_states_member(node), state_records.join(records))
+        described: Obj = {}
+        for node, volumes in backup.volumes.items():
+            for name, volume in volumes.items():
+                described.setdefault(node, {})[name] = {"sizes": volume.sizes, "omitted": volume.omitted}
+                for path in (path for path in volume.sizes if not path.endswith("/")):
+                    self._archive.writestr(_file_member(node, name, path), volume.read(path))
+        levels = {node: [one.encoded().decode() for one in found] for node, found in backup.levels.items()}
+        values = {"levels": levels, "volumes": described, "carried": backup.carried}
+        self._archive.writestr(_VALUES, orjson.dumps(values, option=orjson.OPT_INDENT_2))
+
+    def finish(self, backup: Backup) -> None:
         """Raises OSError."""
+        source, secrets, objects = backup.source, backup.credentials, backup.objects
+        self._add_values(backup)
         manifest = {
             "format": FORMAT,
             "version": VERSION,
@@ -80,7 +106,8 @@ class Writer:
             "revision": source.revision,
             "objects": len(objects),
             "modules": sorted(self.module_sizes),
-            "savedStates": list(self.states),
+            "savedStates": list(backup.states),
+            "values": True,
         }
         lines = (orjson.dumps({"key": key, "object": obj}) + b"\n" for key, obj in objects.items())
         self._archive.writestr(_OBJECTS, b"".join(lines))
@@ -95,16 +122,30 @@ def writing(file: IO[bytes]) -> Iterator[Writer]:
         yield Writer(archive)
 
 
+def may_be_backup(path: Path) -> bool:
+    """Whether the path is a regular file that begins as a backup does, or that cannot be read."""
+    if not path.is_file():
+        return False
+    try:
+        with path.open("rb") as file:
+            return file.read(len(_MAGIC)) == _MAGIC
+    except OSError:
+        return True
+
+
 @contextmanager
-def opened(path: str) -> Iterator[Backup]:
-    """The backup in a file, or on stdin for "-", after all of it has been verified. Raises BackupError."""
+def opened(path: str, advice: str = "") -> Iterator[Backup]:
+    """The backup in a file, or on stdin for "-", after all of it has been verified.
+
+    Raises BackupError, whose message ends with `advice` if the file is not a valid backup.
+    """
     with ExitStack() as stack:
         try:
             backup = _read(stack.enter_context(_zip_file(_seekable(path, stack))))
         except OSError as error:
             raise BackupError(f"{path}: {error.strerror or error}") from None
         except BackupError as error:
-            raise BackupError(f"{path}: {error}") from None
+            raise BackupError("; ".join(filter(None, (f"{path}: {error}", advice)))) from None
         yield backup
 
 
@@ -201,10 +242,59 @@ def _read(archive: zipfile.ZipFile) -> Backup:
         raise BackupError("the list of modules has an invalid digest")
     sizes = {digest: len(_module(archive, digest)) for digest in set(digests)}
     nodes = typed(manifest.get("savedStates", []), list, "the list of nodes with saved state")
-    states = {
-        node: _states(archive, node) for node in (*source.own_nodes, *secrets["nodes"]) if node in nodes
+    states = {node: _states(archive, node) for node in map(_node_name, nodes)}
+    values = parsed(_member(archive, _VALUES, _MOST_OBJECT_BYTES), _VALUES) if manifest.get("values") else {}
+    levels = {node: _levels(lines) for node, lines in _by_node(values, "levels", list)}
+    volumes = {
+        node: {name: _volume(archive, node, name, described) for name, described in found.items()}
+        for node, found in _by_node(values, "volumes", dict)
     }
-    return Backup(source, secrets, objects, dict(sorted(sizes.items())), partial(_module, archive), states)
+    carried = dict(_by_node(values, "carried", dict))
+    if not all(_is_number(ms, 1000 * _YEAR_9999_S) for times in carried.values() for ms in times.values()):
+        raise BackupError(f"a time in {_VALUES} is invalid")
+    modules = dict(sorted(sizes.items()))
+    return Backup(
+        source, secrets, objects, modules, partial(_module, archive), states, levels, volumes, carried
+    )
+
+
+def _node_name(value: Any) -> str:
+    if not _is_name(value):
+        raise BackupError(f"{str(value)[:80]!r} is not a valid node name")
+    return str(value)
+
+
+def _by_node[T](values: Obj, field: str, kind: type[T]) -> Iterator[tuple[str, T]]:
+    for node, value in typed(values.get(field, {}), dict, f"{field} in {_VALUES}").items():
+        yield _node_name(node), typed(value, kind, f"{field} of node {node} in {_VALUES}")
+
+
+def _levels(lines: list[Any]) -> list[PinLevel]:
+    levels = [level for line in lines if (level := output_levels.parse(str(line).encode()))]
+    if len(levels) != len(lines):
+        raise BackupError(f"the level of an output in {_VALUES} is invalid")
+    return levels
+
+
+def _volume(archive: zipfile.ZipFile, node: str, name: str, described: Any) -> Volume:
+    """Verifies each file, and that no path leads outside the volume."""
+    what = f"volume {name[:100]!r} in {_VALUES}"
+    sizes = typed(typed(described, dict, what).get("sizes"), dict, f"the list of files of {what}")
+    omitted = typed(described.get("omitted", []), list, f"the list of omitted files of {what}")
+    if not _VOLUME_NAME.fullmatch(name):
+        raise BackupError(f"the name of {what} is invalid")
+
+    def read(path: str) -> bytes:
+        return _member(archive, _file_member(node, name, path), MOST_FILE_BYTES)
+
+    for path, size in sizes.items():
+        is_plain = "\0" not in path and {"", ".", ".."}.isdisjoint(path.removesuffix("/").split("/"))
+        folders = [*map(str, PurePosixPath(path).parents), *[path.removesuffix("/")] * path.endswith("/")]
+        if not is_plain or not _is_number(size, MOST_FILE_BYTES) or any(one in sizes for one in folders):
+            raise BackupError(f"the file {path[:100]!r} of {what} is invalid")
+        if not path.endswith("/") and len(read(path)) != size:
+            raise BackupError(f"the backup is damaged: the file {path[:100]!r} of {what} has another size")
+    return Volume(sizes, read, tuple(map(str, omitted)))
 
 
 def _states(archive: zipfile.ZipFile, node: str) -> list[StateRecord]:

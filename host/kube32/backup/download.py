@@ -1,19 +1,17 @@
-"""Turns the stream of POST /apis/kube32.io/v1/backup into a backup file."""
+"""Reads the stream of POST /apis/kube32.io/v1/backup, and describes what a backup lacks."""
 
 import asyncio
 import hashlib
 import re
 import time
-from collections.abc import AsyncIterator, Awaitable, Callable
-from contextlib import suppress
-from typing import IO
+from collections.abc import AsyncIterator
 
-from kube32.backup import archive, credentials, states
+from kube32.backup import archive, carrying, credentials, levels, states, volumes
 from kube32.backup.model import Backup, BackupError, Source, is_driver, listed, shown
 from kube32.contract import RESOURCES, STORED
 from kube32.model.checkpoints import has_data, is_backup, is_open, is_periodic
-from kube32.model.objects import Obj, has_started, is_finished, is_true, name_of, node_of, spec_of, status_of
-from kube32.model.state_records import StateRecord
+from kube32.model.devices import home_of
+from kube32.model.objects import Obj, has_started, is_finished, name_of, node_of, status_of
 
 SILENCE_S = 60.0
 _HEAD = re.compile(rb"(\d{1,4}) (\d{1,9})\n")
@@ -53,16 +51,8 @@ class _Records:
             raise BackupError("the connection ended before the backup was complete") from None
 
 
-async def save(
-    chunks: AsyncIterator[bytes],
-    server: str,
-    file: IO[bytes],
-    read_states: Callable[[str], Awaitable[list[StateRecord] | None]] | None = None,
-) -> Backup:
-    """Writes the stream to `file`. The result cannot read modules. Raises BackupError, or OSError of the file.
-
-    `read_states` returns the saved state of a node, or None if the node cannot send it.
-    """
+async def read(chunks: AsyncIterator[bytes], server: str, writer: archive.Writer) -> Backup:
+    """Gives the modules to `writer`, and returns the rest. Raises BackupError, or OSError of the file."""
     created_ms = time.time_ns() // 1_000_000
     records = _Records(chunks)
     name, data = await records.next()
@@ -72,26 +62,16 @@ async def save(
     source = _source(facts, server, created_ms)
     secrets = credentials.normalized(facts.get("credentials") or {})
     objects = {}
-    with archive.writing(file) as writer:
-        while (record := await records.next())[0] != "end":
-            name, data = record
-            if archive.DIGEST.fullmatch(name):
-                if hashlib.sha256(data).hexdigest() == name:  # `omissions` reports one that is damaged
-                    writer.add_module(name, data)
-            elif name.startswith("/registry/") and not name.startswith(_VOLATILE):
-                obj = archive.checked_object(name, archive.parsed(data, name))
-                if not (obj.get("kind") == "Checkpoint" and is_periodic(obj)):
-                    objects[name] = obj
-        backup = Backup(source, secrets, objects, writer.module_sizes, lambda _: b"", writer.states)
-        for node in source.own_nodes:
-            if read_states and (saved := await read_states(node)) is not None:
-                writer.add_states(node, saved)
-        for node in (name_of(worker) for worker in backup.workers if is_true(worker, "Ready")):
-            with suppress(BackupError):  # `omissions` reports it, and the rest is still worth having
-                if read_states and (saved := await read_states(node)) is not None:
-                    writer.add_states(node, saved)
-        writer.finish(source, secrets, objects)
-    return backup
+    while (record := await records.next())[0] != "end":
+        name, data = record
+        if archive.DIGEST.fullmatch(name):
+            if hashlib.sha256(data).hexdigest() == name:  # `omissions` reports one that is damaged
+                writer.add_module(name, data)
+        elif name.startswith("/registry/") and not name.startswith(_VOLATILE):
+            obj = archive.checked_object(name, archive.parsed(data, name))
+            if not (obj.get("kind") == "Checkpoint" and is_periodic(obj)):
+                objects[name] = obj
+    return Backup(source, secrets, objects, writer.module_sizes, lambda _: b"")
 
 
 def _source(facts: Obj, server: str, created_ms: int) -> Source:
@@ -105,17 +85,10 @@ def _source(facts: Obj, server: str, created_ms: int) -> Source:
     return archive.source_of({**facts, **more, "plainPort": int(port) if port.isdecimal() else 0})
 
 
-def _restores_level(device: Obj) -> bool:
-    """A node keeps the level of a built-in output apart from saved state, and has no endpoint for it."""
-    spec = spec_of(device)
-    is_built_in = not (spec.get("image") or spec.get("python"))
-    return is_built_in and (spec.get("config") or {}).get("restore") in (True, "true")
-
-
 def omissions(backup: Backup) -> list[str]:
     """What a user may expect of this backup and will not find in it."""
-    modules, checkpoints, claims, pods = (
-        backup.of_kind(kind).values() for kind in ("Module", "Checkpoint", "PersistentVolumeClaim", "Pod")
+    modules, checkpoints, devices, pods = (
+        backup.of_kind(kind).values() for kind in ("Module", "Checkpoint", "Device", "Pod")
     )
     found = {
         "these modules have no data; push them again": [
@@ -127,12 +100,19 @@ def omissions(backup: Backup) -> list[str]:
         "these migrations were in progress; repeat the backup when they have finished": [
             *filter(is_open, checkpoints)
         ],
-        "the files of these PVCs are stored on their nodes and are not included": [*claims],
+        "the files of these PVCs are not included": volumes.lacking(backup),
+        "some files of these PVCs are not included": [
+            claim
+            for name, claim in volumes.claims(backup).items()
+            if any(stored[name].omitted for stored in backup.volumes.values() if name in stored)
+        ],
         "the saved state of these workers is not included; repeat the backup while they are Ready": [
             node for node in backup.workers if name_of(node) not in backup.states
         ],
         "the on or off state that these Devices restore is not included": [
-            *filter(_restores_level, backup.of_kind("Device").values())
+            device
+            for device in devices
+            if levels.has_restore(device) and home_of(device) and home_of(device) not in backup.levels
         ],
         "these pods run on the control plane, and their memory is not included": [
             pod
@@ -149,4 +129,4 @@ def omissions(backup: Backup) -> list[str]:
             "the values of these Devices are not included; update the control plane, and back it up again: "
             + ", ".join(lost)
         )
-    return lines
+    return lines + carrying.ages(backup)

@@ -10,13 +10,14 @@ from contextlib import contextmanager, suppress
 from itertools import count
 from pathlib import Path
 
-from kube32.backup import images, states
-from kube32.backup.model import BackupError
-from kube32.backup.plan import Plan
+from kube32.backup import flash_files, images, levels, states, volumes
+from kube32.backup.model import SIMULATOR_LIMITS, BackupError
+from kube32.backup.plan import Plan, Target, board_limits
+from kube32.boards.catalog import Board
 from kube32.contract import K32L, NAMES
 from kube32.formats.k32l import Geometry
-from kube32.model import state_records
-from kube32.model.state_records import StateRecord
+from kube32.model import output_levels, state_records
+from kube32.model.output_levels import PinLevel
 from kube32.store.flash import FileFlash, FlashError
 from kube32.store.journal import open_log
 from kube32.system.disk import sync_directory, write_atomic
@@ -25,6 +26,8 @@ from kube32.system.files import replace as rename
 from kube32.system.names import join
 
 _JOURNAL, _MODULES = "kube32/store/journal.img", "kube32/store/modules.img"
+# k32node keeps files in one of these.
+_FLASH, _CARD = "storage.img", "card"
 # The control plane's state. That of its nodes stays: PVC data, and pods that were saved at a stop.
 _STATE = ("pki", "modules", "kube32")
 _STAGED, _REPLACED = ".restore", ".replaced"
@@ -53,12 +56,30 @@ def check(folder: Path, *, replace: bool) -> int:
         return images.next_revision((folder / _JOURNAL).read_bytes()) if (folder / _JOURNAL).exists() else 0
 
 
-def saved_states(folder: Path) -> tuple[StateRecord, ...]:
-    """The saved state that the control plane's own nodes have in a data directory. Raises BackupError."""
+def target(folder: Path, own_nodes: tuple[str, ...], board: Board | None, *, replace: bool) -> Target:
+    """Describes the control plane that will run from a data directory. Raises BackupError if the folder must stay."""
+    used = check(folder, replace=replace)
     with _errors(folder):
-        files = [file.read_bytes() for file in folder.glob(f"node*/{states.FOLDER}/*")]
         journal = (folder / _JOURNAL).read_bytes() if (folder / _JOURNAL).exists() else b""
-    return (*filter(None, map(state_records.parse, files)), *images.saved_states(journal))
+        files = [file.read_bytes() for file in folder.glob(f"node*/{states.FOLDER}/*")]
+        kept_states = (*filter(None, map(state_records.parse, files)), *images.saved_states(journal))
+        kept_levels = [_levels_of(_node_folder(folder, number)) for number in range(len(own_nodes))]
+        kept_levels[0] += images.saved_levels(journal)
+        flash = None
+        if board and board.flash_storage_bytes:
+            flash = (folder / _FLASH).read_bytes() if (folder / _FLASH).exists() else flash_files.BLANK
+    limits = board_limits(board.psram_bytes) if board else SIMULATOR_LIMITS
+    return Target(own_nodes, limits, used, kept_states, credential_files(folder), tuple(kept_levels), flash)
+
+
+def _node_folder(folder: Path, number: int) -> Path:
+    """Returns the folder of a simulator's node. The first has the number 0."""
+    return folder / (f"node-{number + 1}" if number else "node")
+
+
+def _levels_of(node: Path) -> list[PinLevel]:
+    files = (node / levels.FOLDER).glob("*")
+    return [level for file in files if (level := output_levels.of_file(file.name, file.read_bytes()))]
 
 
 def credential_files(folder: Path) -> dict[str, bytes]:
@@ -85,8 +106,11 @@ def contents(plan: Plan) -> dict[str, bytes]:
     return {_JOURNAL: made.journal, _MODULES: made.modules.ljust(images.MODULES_BYTES, bytes([K32L.blank]))}
 
 
-def install(folder: Path, plan: Plan, files: dict[str, bytes]) -> Path | None:
-    """Writes the cluster, and returns where the replaced one is kept, if any. Raises BackupError."""
+def install(folder: Path, plan: Plan, files: dict[str, bytes], storage: Path | None = None) -> Path | None:
+    """Writes the cluster, and returns where the replaced one is kept, if any. Raises BackupError.
+
+    `storage` is the value of the simulator's --storage.
+    """
     staged = folder / _STAGED
     with _errors(folder):
         make_private_folder(folder)
@@ -94,7 +118,8 @@ def install(folder: Path, plan: Plan, files: dict[str, bytes]) -> Path | None:
             shutil.rmtree(staged, ignore_errors=True)
             try:
                 _stage(staged, plan, files)
-                _write_states(folder, plan)
+                _write_values(folder, plan)
+                _write_volumes(folder, plan, storage)
                 return _swap(folder)
             finally:
                 shutil.rmtree(staged, ignore_errors=True)
@@ -119,16 +144,35 @@ def _stage(staged: Path, plan: Plan, files: dict[str, bytes]) -> None:
         flash.close()
 
 
-def _write_states(folder: Path, plan: Plan) -> None:
-    """Into the folders of a simulator's nodes, which are not replaced."""
-    for number, records in enumerate(plan.states, 1):
-        is_first = number == 1 or number > len(plan.target.own_nodes)
-        node = folder / ("node" if is_first else f"node-{number}")
+def _write_values(folder: Path, plan: Plan) -> None:
+    """Writes into the folders of a simulator's nodes, which are not replaced."""
+    for number, records in enumerate(plan.states):
+        node = _node_folder(folder, number if number < len(plan.target.own_nodes) else 0)
         for record in records:
-            for each in (node, node / states.FOLDER):
-                each.mkdir(mode=0o700, exist_ok=True)
-                sync_directory(each.parent)
-            write_atomic(node / states.FOLDER / state_records.file_name(record.workload), record.encoded())
+            _write_value(node / states.FOLDER / state_records.file_name(record.workload), record.encoded())
+    for number, pins in enumerate(plan.levels):
+        for level in pins:
+            _write_value(_node_folder(folder, number) / levels.FOLDER / str(level.pin), level.file_content())
+
+
+def _write_value(file: Path, data: bytes) -> None:
+    for each in (file.parent.parent, file.parent):
+        each.mkdir(mode=0o700, exist_ok=True)
+        sync_directory(each.parent)
+    write_atomic(file, data)
+
+
+def _write_volumes(folder: Path, plan: Plan, storage: Path | None) -> None:
+    if plan.flash_storage is not None:
+        write_atomic(folder / _FLASH, plan.flash_storage)
+    for number, wanted in enumerate(plan.volumes):
+        if plan.target.is_board:
+            place = folder / _CARD
+        elif storage is None:
+            place = _node_folder(folder, number) / "storage"
+        else:
+            place = storage / plan.target.own_nodes[number] if number else storage
+        volumes.write_missing(place, wanted)
 
 
 def _swap(folder: Path) -> Path | None:

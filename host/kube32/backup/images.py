@@ -3,13 +3,14 @@
 import zlib
 from dataclasses import dataclass
 
-from kube32.backup import states
+from kube32.backup import levels, states
 from kube32.backup.credentials import CA_FILE
 from kube32.backup.model import BackupError
 from kube32.backup.plan import Plan, too_large
 from kube32.contract import K32L, k32l
 from kube32.formats.k32l import FILES_PREFIX, Geometry, Scan, resolve, scan
-from kube32.model import state_records
+from kube32.model import output_levels, state_records
+from kube32.model.output_levels import PinLevel
 from kube32.model.state_records import StateRecord
 from kube32.store.flash_log import LogFull
 from kube32.store.flash_memory import MemoryFlash
@@ -104,6 +105,12 @@ def _files_below(journal: bytes, folder: str) -> dict[str, bytes]:
 def saved_states(journal: bytes) -> tuple[StateRecord, ...]:
     """The saved state in a board's journal."""
     return tuple(filter(None, map(state_records.parse, _files_below(journal, states.FOLDER).values())))
+
+
+def saved_levels(journal: bytes) -> list[PinLevel]:
+    """The levels of outputs in a board's journal."""
+    files = _files_below(journal, levels.FOLDER).items()
+    return [level for path, data in files if (level := output_levels.of_file(path.partition("/")[2], data))]
 
 
 def credential_files(journal: bytes) -> dict[str, bytes]:

@@ -7,6 +7,7 @@ from typing import Any, TypeVar
 from kube32.console.errors import UserError
 from kube32.contract import limits_for, resource_of
 from kube32.model.objects import Obj, controller_of, name_of, namespace_of
+from kube32.model.output_levels import PinLevel
 from kube32.model.state_records import StateRecord
 
 SIMULATOR, FIRMWARE = "simulator", "firmware"
@@ -43,10 +44,23 @@ class Source:
 
 
 @dataclass(frozen=True, slots=True)
+class Volume:
+    """The files of a PVC on one node. `sizes` has each by its relative path, and `read` returns its content.
+
+    The path of an empty folder ends with a slash. `omitted` describes the files that the node could not send.
+    """
+
+    sizes: dict[str, int]
+    read: Callable[[str], bytes]
+    omitted: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True, slots=True)
 class Backup:
     """`credentials` is described in credentials.py. `objects` are by store key, `module_sizes` by digest.
 
-    `states` has the saved state of each node that could send it. Older backups lack that of workers, or all.
+    `states`, `levels` and `volumes` are by node, and lack each node whose values are unknown. `carried` has, by node
+    and description, the Unix time in ms at which a value was read, if it comes from an earlier backup.
     """
 
     source: Source
@@ -55,11 +69,18 @@ class Backup:
     module_sizes: dict[str, int]
     read_module: Callable[[str], bytes]
     states: dict[str, list[StateRecord]] = field(default_factory=dict)
+    levels: dict[str, list[PinLevel]] = field(default_factory=dict)
+    volumes: dict[str, dict[str, Volume]] = field(default_factory=dict)
+    carried: dict[str, dict[str, int]] = field(default_factory=dict)
 
     @property
     def workers(self) -> list[Obj]:
         """The Nodes that have joined the control plane."""
         return [node for node in self.of_kind("Node").values() if name_of(node) in self.credentials["nodes"]]
+
+    def by_uid(self) -> dict[str, Obj]:
+        """Returns all objects by their uid."""
+        return {str(obj["metadata"].get("uid")): obj for obj in self.objects.values()}
 
     def of_kind(self, kind: str) -> dict[str, Obj]:
         """The objects of a built-in kind, by store key."""

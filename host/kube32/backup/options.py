@@ -11,12 +11,23 @@ F = TypeVar("F", bound=Callable[..., None])
 
 @dataclass(frozen=True, slots=True)
 class Choices:
-    """The values of --replace, --revoke, --offline and --partial."""
+    """The values of --replace, --revoke, --offline, --partial and --outputs-on."""
 
     replace: bool = False
     revoke: tuple[str, ...] = ()
     offline: bool = False
     partial: bool = False
+    outputs_on: bool = False
+
+
+def outputs_option(command: F) -> F:
+    """Adds --outputs-on to a command."""
+    option = click.option(
+        "--outputs-on",
+        is_flag=True,
+        help="Let the outputs with restore that were on turn on again (default: they start off).",
+    )
+    return option(command)
 
 
 def restore_options(command: F) -> F:
@@ -37,8 +48,11 @@ def restore_options(command: F) -> F:
             "they run.",
         ),
         click.option(
-            "--partial", is_flag=True, help="Leave out the objects of kinds that a board does not serve."
+            "--partial",
+            is_flag=True,
+            help="Leave out the objects of kinds that a board does not serve, and files that do not fit its flash.",
         ),
+        outputs_option,
     )
     for option in reversed(options):
         command = option(command)

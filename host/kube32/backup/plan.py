@@ -5,8 +5,17 @@ from collections import Counter
 from dataclasses import dataclass, field
 from secrets import token_urlsafe
 
-from kube32.backup import credentials, revocations, states, survivors
-from kube32.backup.model import SIMULATOR_LIMITS, Backup, BackupError, counted, is_driver, listed, shown
+from kube32.backup import carrying, credentials, flash_files, levels, revocations, states, survivors, volumes
+from kube32.backup.model import (
+    SIMULATOR_LIMITS,
+    Backup,
+    BackupError,
+    Volume,
+    counted,
+    is_driver,
+    listed,
+    shown,
+)
 from kube32.backup.options import Choices
 from kube32.backup.rebinding import rebind
 from kube32.boards.cluster_limits import PROFILE, control_plane_limits
@@ -14,6 +23,7 @@ from kube32.contract import CONSTANTS, NAMES, RESOURCES, STORED, Limits, limits_
 from kube32.contract.rbac import builtin_bindings, builtin_roles
 from kube32.formats.k32l import FILES_PREFIX, stored_bytes
 from kube32.model.objects import Obj, is_finished, name_of, node_of, spec_of, uid_of, version_of
+from kube32.model.output_levels import PinLevel
 from kube32.model.state_records import StateRecord
 from kube32.store.entry import encode
 from kube32.store.recovery import Write
@@ -29,7 +39,8 @@ class Target:
     """The new control plane. `own_nodes` are the nodes inside it.
 
     `used_revision`, `kept_states` and `credential_files` are the revision, the saved state and the files below
-    pki/ of a cluster that it replaces.
+    pki/ of a cluster that it replaces, and `kept_levels` are the levels on each of that cluster's own nodes.
+    `flash_storage` is the content of the storage partition, if the control plane keeps its files there.
     """
 
     own_nodes: tuple[str, ...]
@@ -37,6 +48,8 @@ class Target:
     used_revision: int = 0
     kept_states: tuple[StateRecord, ...] = ()
     credential_files: dict[str, bytes] = field(default_factory=dict)
+    kept_levels: tuple[list[PinLevel], ...] = ()
+    flash_storage: bytes | None = None
 
     @property
     def is_board(self) -> bool:
@@ -46,9 +59,10 @@ class Target:
 
 @dataclass(frozen=True, slots=True)
 class Plan:
-    """What to write. `files` are credentials, and a board's saved state, by path. `notes` are lines for the user.
+    """What to write. `files` are credentials, and a board's saved state and levels, by path.
 
-    `states` has the saved state for each node of a simulator.
+    `notes` are lines for the user. `states` and `levels` are for each node of a simulator. `volumes` are for each
+    node that keeps files in a folder, and `flash_storage` is the new content of a storage partition.
     """
 
     backup: Backup
@@ -57,7 +71,12 @@ class Plan:
     next_revision: int
     files: dict[str, bytes]
     notes: list[str]
-    states: list[list[StateRecord]] = field(default_factory=list)
+    states: list[list[StateRecord]]
+    levels: list[list[PinLevel]]
+    volumes: list[dict[str, Volume]]
+    flash_storage: bytes | None
+    reports: survivors.Reports
+    outputs: levels.Outputs
 
 
 def board_limits(psram_bytes: int) -> Limits:
@@ -80,11 +99,19 @@ def prepare(backup: Backup, target: Target, choices: Choices) -> Plan:
         _check_board(backup, target)
     _check_sizes(backup, target.limits)
     files = (credentials.board_files if target.is_board else credentials.simulator_files)(backup.credentials)
-    saved = states.merged(backup, target.kept_states)
+    outputs = levels.Outputs(backup.by_uid(), is_on_wanted=choices.outputs_on)
+    saved = [list(map(outputs.state, records)) for records in states.merged(backup, target.kept_states)]
+    pins = levels.of_own_nodes(backup, target.kept_levels, len(target.own_nodes), outputs)
+    notes += _value_warnings(backup, outputs)
+    folders, image = volumes.of_own_nodes(backup, target.own_nodes), None
+    if target.flash_storage is not None:
+        image, left_out = _fill_flash(backup, target.flash_storage, folders[0], choices)
+        folders, notes = [], notes + left_out
     if target.is_board:
         if (count := sum(map(len, saved))) > target.limits.node_saved_states:
             raise too_large("workloads with saved state", count, target.limits.node_saved_states)
-        files, saved = files | states.board_files(saved), []
+        files |= states.board_files(saved) | levels.board_files(pins)
+        saved, pins = [], []
     _check_journal(_restamped(backup, target), files if target.is_board else {}, target.limits)
     reports = {} if choices.offline else survivors.ask(backup)
     notes += states.losses(backup, target.kept_states, reports)
@@ -102,7 +129,33 @@ def prepare(backup: Backup, target: Target, choices: Choices) -> Plan:
         )
     writes = _restamped(backup, target)
     next_revision = (writes[-1].revision if writes else _first_revision(backup, target)) + 1
-    return Plan(backup, target, writes, next_revision, files, notes + _valid_credentials(backup), saved)
+    notes += _valid_credentials(backup)
+    return Plan(
+        backup, target, writes, next_revision, files, notes, saved, pins, folders, image, reports, outputs
+    )
+
+
+def _fill_flash(
+    backup: Backup, image: bytes, wanted: dict[str, Volume], choices: Choices
+) -> tuple[bytes | None, list[str]]:
+    """Returns the new content of the storage partition if it changes, and a warning if files are left out."""
+    try:
+        return flash_files.with_volumes(image, wanted) if wanted else None, []
+    except BackupError as error:
+        names = listed(shown(claim) for name, claim in volumes.claims(backup).items() if name in wanted)
+        problem = f"the board cannot store the files of PVC {names}: {error}"
+        if not choices.partial:
+            raise BackupError(f"{problem}; add --partial to leave them out") from None
+        return None, [f"warning: {problem}; they are left out"]
+
+
+def _value_warnings(backup: Backup, outputs: levels.Outputs) -> list[str]:
+    """Names the values of the control plane's own nodes that are older than the backup, missing or changed."""
+    own = backup.source.own_nodes
+    lines = [*carrying.ages(backup, own), *outputs.take_warnings()]
+    if claims := [claim for claim in volumes.lacking(backup) if volumes.holder_of(claim) in own]:
+        lines.append(f"the backup lacks the files of these PVCs: {listed(map(shown, claims))}")
+    return [f"warning: {line}" for line in lines]
 
 
 def _revoke(backup: Backup, names: list[str]) -> list[str]:

@@ -21,7 +21,8 @@ from kube32.model.workloads import KINDS, NO_UID, Workload
 FOLDER = "state"
 
 
-def _workloads(backup: Backup) -> set[Workload]:
+def workloads(backup: Backup) -> set[Workload]:
+    """Returns the workloads of a backup that can have saved state."""
     return {
         Workload(f"{namespace_of(obj)}/{plural}/{name_of(obj)}", NO_UID if kind == "Pod" else uid_of(obj))
         for plural, kind in KINDS.items()
@@ -31,10 +32,10 @@ def _workloads(backup: Backup) -> set[Workload]:
 
 def merged(backup: Backup, kept: tuple[StateRecord, ...]) -> list[list[StateRecord]]:
     """For each of the backup's own nodes. What the replaced cluster has `kept` is newer, so no total goes back."""
-    known = _workloads(backup)
+    known = workloads(backup)
     newer = {record.workload: record for record in kept if record.workload in known}
     found = [
-        [newer.get(record.workload, record) for record in backup.states.get(node, ())]
+        [newer.get(one.workload, one) for one in backup.states.get(node, ()) if one.workload in known]
         for node in backup.source.own_nodes
     ]
     placed = {record.workload for records in found for record in records}
@@ -61,7 +62,7 @@ def missing(backup: Backup, kept: tuple[StateRecord, ...] = ()) -> list[str]:
 
 def losses(backup: Backup, kept: tuple[StateRecord, ...], reports: Reports) -> list[str]:
     """Warnings that name each value which the restore resets or deletes."""
-    known, notes = _workloads(backup), []
+    known, notes = workloads(backup), []
     deleted = [record.workload.path for record in kept if record.workload not in known]
     for pod in (pod for pods in reports.values() for pod in pods or ()):
         if (workload := _device_with_value(pod)) and workload not in known:

@@ -40,7 +40,7 @@ async def _ask(backup: Backup) -> Reports:
     workers = [node for node in backup.of_kind("Node").values() if name_of(node) in secrets]
     alive, pods = await asyncio.gather(
         _is_alive(server, credentials.ca_certificate(backup.credentials)),
-        asyncio.gather(*(_pods_of(node, secrets[name_of(node)]["proof"], context) for node in workers)),
+        asyncio.gather(*(_pods_of(transport_to(backup, node, context)) for node in workers)),
     )
     if alive:
         raise BackupError(f"the cluster's control plane still runs at {server}: stop it first")
@@ -53,8 +53,9 @@ async def _is_alive(server: str, ca_pem: str) -> bool:
     return await _get(transport, "/livez") is not None
 
 
-async def _pods_of(node: Obj, proof: str, context: ssl.SSLContext) -> list[Obj] | None:
-    status = status_of(node)
+def transport_to(backup: Backup, node: Obj, context: ssl.SSLContext) -> HttpTransport | None:
+    """Returns a transport to a worker's kubelet, or None if its Node has no address."""
+    status, proof = status_of(node), backup.credentials["nodes"][name_of(node)]["proof"]
     try:
         address = next(row["address"] for row in status["addresses"] if row["type"] == "InternalIP")
         endpoint = status["daemonEndpoints"]["kubeletEndpoint"]
@@ -62,10 +63,13 @@ async def _pods_of(node: Obj, proof: str, context: ssl.SSLContext) -> list[Obj] 
     except KeyError, TypeError, ValueError, StopIteration:
         return None
     if proof:
-        transport = HttpTransport(url.replace("https:", "http:", 1), token=proof)
-    else:
-        name = name_of(node) + NAMES.node_server_suffix
-        transport = HttpTransport(url, ssl_context=context, server_hostname=name)
+        return HttpTransport(url.replace("https:", "http:", 1), token=proof)
+    return HttpTransport(url, ssl_context=context, server_hostname=name_of(node) + NAMES.node_server_suffix)
+
+
+async def _pods_of(transport: HttpTransport | None) -> list[Obj] | None:
+    if transport is None:
+        return None
     try:
         items = archive.parsed(await _get(transport, KUBELET["pods"].path()) or b"", "")["items"]
         pods = [archive.checked_object(f"/registry/{pod['metadata']['name']}", pod) for pod in items]

@@ -6,11 +6,12 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from datetime import UTC, datetime
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 import click
 
-from kube32.backup.model import SIMULATOR_LIMITS, BackupError
-from kube32.backup.options import Choices, restore_options
+from kube32.backup.model import BackupError, shown
+from kube32.backup.options import Choices, outputs_option, restore_options
 from kube32.cli.options import PATH, InOrder, output_option, wants_json
 from kube32.client.cluster import Cluster, run_in_cluster
 from kube32.console.errors import UserError
@@ -19,6 +20,10 @@ from kube32.console.shared_help import board_help
 from kube32.contract import CONSTANTS
 from kube32.system import shell
 
+if TYPE_CHECKING:
+    from kube32.boards.catalog import Board
+
+_INCOMPLETE = 3
 _file = click.argument("file", metavar="FILE")
 
 
@@ -44,10 +49,12 @@ def _print_warnings(lines: list[str]) -> None:
 @_file
 @click.pass_context
 def create(context: click.Context, file: str) -> None:
-    """Save objects, credentials, modules and saved state.
+    """Save objects, credentials, modules, stored values and files.
 
-    FILE (- for stdout) is readable only by its owner, and replaces an existing file only once it is complete.
-    It is not encrypted: whoever has it controls the cluster.
+    FILE (- for stdout) is readable only by its owner. It is not encrypted: whoever has it controls the cluster.
+    If FILE is an earlier backup, the new one keeps its values of any node that cannot be read now.
+
+    Exits with 3 if the backup is written, but a node could not be read completely.
     """
 
     from kube32.backup import download, plan
@@ -59,11 +66,16 @@ def create(context: click.Context, file: str) -> None:
         if is_stdout(file) and sys.stdout.isatty():
             raise UserError("a backup is binary and contains secrets: redirect stdout, or give a file name")
         with _refusals("; no backup was written"):
-            saved = await backups.save(cluster, file)
+            saved, unread = await backups.save(cluster, file)
+        _print_warnings(
+            [f"node {node} could not be read completely: {cause}" for node, cause in unread.items()]
+        )
         _print_warnings(download.omissions(saved))
         line = f"{file}: saved cluster {saved.source.name} with {plan.summary(saved)}"
+        if unread:
+            line += f", but without all current values of {', '.join(unread)}"
         print(line, file=sys.stderr if is_stdout(file) else sys.stdout)
-        return 0
+        return _INCOMPLETE if unread else 0
 
     run_in_cluster(context.obj, verb, any_release=True)
 
@@ -76,7 +88,7 @@ def inspect(file: str, output: str) -> None:
 
     Prints no secrets. Exits with 1 if the backup is damaged.
     """
-    from kube32.backup import archive, download
+    from kube32.backup import archive, download, volumes
 
     as_json = wants_json(output)
     with _refusals(), archive.opened(file) as found:
@@ -85,6 +97,13 @@ def inspect(file: str, output: str) -> None:
         created = f"{datetime.fromtimestamp(source.created, UTC):%Y-%m-%dT%H:%M:%SZ}"
         workers, users = (sorted(found.credentials[field]) for field in ("nodes", "users"))
         saved = sorted({record.workload.path for records in found.states.values() for record in records})
+        owners, claims = found.by_uid(), volumes.claims(found)
+        holders = {level.holder for levels in found.levels.values() for level in levels}
+        outputs = sorted(shown(owners[holder]) for holder in holders & owners.keys())
+        files: Counter[str] = Counter()
+        for stored in found.volumes.values():
+            for name in stored.keys() & claims.keys():
+                files[shown(claims[name])] += sum(not path.endswith("/") for path in stored[name].sizes)
         _print_warnings(download.omissions(found))
     facts = {"name": source.name, "controlPlane": source.control_plane, "server": source.server}
     if as_json:
@@ -94,6 +113,8 @@ def inspect(file: str, output: str) -> None:
             "objects": kinds,
             "modules": found.module_sizes,
             "savedStates": saved,
+            "levels": outputs,
+            "files": dict(sorted(files.items())),
         }
         print_json({**facts, "created": created, **more})
         return
@@ -105,6 +126,10 @@ def inspect(file: str, output: str) -> None:
     print(f"modules   {len(found.module_sizes)} ({sum(found.module_sizes.values())} bytes in total)")
     if saved:
         print(f"state     {', '.join(saved)}")
+    if outputs:
+        print(f"levels    {', '.join(outputs)}")
+    if files:
+        print(f"files     {', '.join(f'{count} of PVC {claim}' for claim, count in sorted(files.items()))}")
 
 
 @backup.command()
@@ -131,13 +156,14 @@ def restore(
     revoke: tuple[str, ...],
     offline: bool,
     partial: bool,
+    outputs_on: bool,
 ) -> None:
     """Restore a backup into a data directory.
 
     Prints the command that starts it.
     For a background cluster use kube32-sim up --restore FILE, and for a board kube32-build restore FILE.
     """
-    from kube32.backup import archive, folder, plan, startup
+    from kube32.backup import archive, folder, plan, refill, startup
     from kube32.model.names import is_dns_subdomain
 
     if name and not is_dns_subdomain(name, CONSTANTS.node_name_chars):
@@ -145,19 +171,14 @@ def restore(
             f'--name "{name}" is not a valid node name: use lowercase letters, digits, "-" and ".", '
             f"at most {CONSTANTS.node_name_chars} characters, each label starting and ending with a letter or digit"
         )
-    psram_bytes = _psram_of(board) if board else 0
+    chosen = _control_plane_board(board) if board else None
+    psram_bytes = chosen.psram_bytes if chosen else 0
     with _refusals(), archive.opened(file) as found:
-        used = folder.check(data_dir, replace=replace)
         own = startup.own_nodes(name or found.source.name, 1 if board else len(found.source.own_nodes))
-        target = plan.Target(
-            own,
-            plan.board_limits(psram_bytes) if board else SIMULATOR_LIMITS,
-            used,
-            folder.saved_states(data_dir),
-            folder.credential_files(data_dir),
-        )
-        planned = plan.prepare(found, target, Choices(replace, revoke, offline, partial))
+        target = folder.target(data_dir, own, chosen, replace=replace)
+        planned = plan.prepare(found, target, Choices(replace, revoke, offline, partial, outputs_on))
         kept = folder.install(data_dir, planned, folder.contents(planned))
+        refill.run(planned)
     startup.report(planned, kept)
     program = ["k32node", "--control-plane"] if board else ["kube32-sim"]
     words = [*program, "--data-dir", str(data_dir), *startup.flags(planned)]
@@ -168,32 +189,34 @@ def restore(
 @_file
 @click.argument("old", metavar="OLD")
 @click.option("--node", required=True, metavar="NEW", help="The node that replaces it.")
+@outputs_option
 @click.pass_context
-def restore_state(context: click.Context, file: str, old: str, node: str) -> None:
-    """Give a lost node's saved state to its replacement.
+def restore_state(context: click.Context, file: str, old: str, node: str, outputs_on: bool) -> None:
+    """Give a lost node's values and files to its replacement.
 
     OLD is the node's name in the backup. Run it before you move the workloads there with
     kube32-cli deploy --node NEW --force.
+
+    Exits with 3 if the node has taken only a part.
     """
     from kube32.backup import archive
-    from kube32.operations import backups
+    from kube32.operations import replacement
     from kube32.operations.names import plain_name
 
     async def verb(cluster: Cluster) -> int:
+        names = plain_name("Node", old), plain_name("Node", node)
         with _refusals(), archive.opened(file) as found:
-            await backups.restore_states(
-                cluster, found, plain_name("Node", old), plain_name("Node", node), print
-            )
-        return 0
+            is_complete = await replacement.restore(cluster, found, *names, print, outputs_on=outputs_on)
+        return 0 if is_complete else _INCOMPLETE
 
     run_in_cluster(context.obj, verb)
 
 
-def _psram_of(name: str) -> int:
+def _control_plane_board(name: str) -> Board:
     from kube32.boards import catalog
     from kube32.boards.components import CONTROL_PLANE
 
     board = catalog.board(name, catalog.user_folder())
     if CONTROL_PLANE not in board.components:
         raise UserError(f"--control-plane {name}: this board cannot be a control plane; use devkit")
-    return board.psram_bytes
+    return board

@@ -24,6 +24,7 @@ def checkpoint(context: click.Context, pod: str, output: str) -> None:
 
     The pod keeps running. POD may be a Deployment with one pod. Unless it is written to a file, the
     Checkpoint stays in the cluster until you delete it. To create a pod from it, run kube32-cli restore.
+    If the control plane keeps snapshots only in memory, the command also writes a file, and prints its path.
     """
     from kube32.operations.migration import checkpoints
     from kube32.operations.pods import find_pod
@@ -53,6 +54,11 @@ def checkpoint(context: click.Context, pod: str, output: str) -> None:
                     "; save the pod with -o FILE instead, or delete Checkpoints that you no longer need"
                 )
             raise UserError(message, 1)
+        if not is_for_file and status.get("dataLasts") is False:
+            copy = await checkpoints.keep_copy(cluster, name)
+            print(
+                f"The control plane loses snapshots when it restarts, so a copy is in {copy}", file=sys.stderr
+            )
         if output == "json":
             print_json(result)
             return 0
@@ -62,11 +68,6 @@ def checkpoint(context: click.Context, pod: str, output: str) -> None:
         if output:
             size, digest = await checkpoints.export(cluster, name, output)
             print(f"{output}: {size} bytes, SHA-256 {digest}", file=told)
-        elif status.get("dataLasts") is False:
-            print(
-                "Warning: the Checkpoint's data is lost when the control plane restarts. Use -o FILE for a backup.",
-                file=sys.stderr,
-            )
         return 0
 
     run_in_cluster(context.obj, verb)

@@ -47,6 +47,7 @@ async def _started(
         "KUBE_EDITOR": editor,
         "GOGC": "400",
         "GOMAXPROCS": "1",
+        "XDG_STATE_HOME": str(s.folder),  # kube32-cli checkpoint leaves a file there
     }
     await s._save_record()
     process = await asyncio.create_subprocess_exec(

@@ -39,6 +39,12 @@ endpoints:
     parameters:
       workload: "DELETE: the NAMESPACE/PLURAL/NAME whose record is deleted, if there is one"
     refusals: [BadRequest, InsufficientStorage]
+  # HOLDER is the uid of the pod's controller, or of the pod. A pin has one number, so a PUT replaces that of any holder.
+  savedOutputs:
+    methods: [GET, PUT]
+    path: []
+    note: "GET: the line \"PIN HOLDER NUMBER\" for each number of k32_gpio_save; PUT: the body is one such line, without its end"
+    refusals: [BadRequest, NotFound, InsufficientStorage]
   events:
     methods: [POST]
     path: [namespace, topic]

@@ -4,10 +4,19 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from kube32.contract import ABI
+from kube32.model import output_levels
+from kube32.model.output_levels import PinLevel
 from kube32.system.disk import write_atomic
 
 _ERRORS = ABI.errors
 _MAX_VALUE = 2**31 - 1
+
+
+def levels_in(folder: Path) -> list[PinLevel]:
+    """Returns the numbers of all holders, ordered by pin. Raises OSError."""
+    files = [*folder.glob("[0-9]"), *folder.glob("[0-9][0-9]")]
+    levels = (output_levels.of_file(file.name, file.read_bytes()) for file in files)
+    return sorted(filter(None, levels), key=lambda level: level.pin)
 
 
 @dataclass(frozen=True, slots=True)

@@ -24,6 +24,7 @@ from kube32.kubelet.endpoints.capacity import CapacityEndpoint
 from kube32.kubelet.endpoints.checkpoint import CheckpointEndpoint
 from kube32.kubelet.endpoints.hardware import HardwareEndpoint
 from kube32.kubelet.endpoints.node_log import NodeLog
+from kube32.kubelet.endpoints.saved_outputs import answer_outputs
 from kube32.kubelet.endpoints.server import (
     Credentials,
     KubeletServer,
@@ -318,6 +319,7 @@ class Kubelet:
             self._log,
             self._states,
             self._services.images,
+            partial(answer_outputs, self._services),
         )
         await self._server.start(self._host, self._port)
 

@@ -7,6 +7,7 @@ from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from http import HTTPStatus
 from pathlib import PurePosixPath
+from typing import Protocol
 from urllib.parse import quote
 
 import orjson
@@ -21,6 +22,16 @@ _UNNAMED = " with a space or special character"
 _PLACEHOLDER = ".k32copy"
 
 
+class Source(Protocol):
+    """A folder that can be copied to a node. NodeFolder describes the methods."""
+
+    def can_address(self, name: str) -> bool: ...
+
+    async def sizes(self) -> dict[str, int]: ...
+
+    async def content(self, name: str) -> bytes: ...
+
+
 @dataclass(slots=True)
 class NodeFolder:
     """`sizes` finds out whether the folder is on a FAT file system, which refuses some names."""
@@ -29,6 +40,7 @@ class NodeFolder:
     node: str
     path: str
     is_fat: bool | None = None
+    upload_bytes: int = limits_for("board").storage_file_bytes
 
     def url(self, name: str = "") -> str:
         below = quote(f"{self.path}/{name}".strip("/"))
@@ -47,6 +59,9 @@ class NodeFolder:
         ) as response:
             await self.cluster.client.check(response)
             return await response.read()
+
+    async def content(self, name: str) -> bytes:
+        return await self.request("GET", name)
 
     async def sizes(self, prefix: str = "") -> dict[str, int]:
         """Of all files, by their relative path. That of an empty folder ends with a slash.
@@ -82,9 +97,9 @@ class NodeFolder:
         return True
 
 
-def copyable(sizes: dict[str, int], *folders: NodeFolder) -> list[str]:
+def copyable(sizes: dict[str, int], *folders: *tuple[*tuple[Source, ...], NodeFolder]) -> list[str]:
     """The files that these nodes can read and write. A card would merge those whose names differ only in case."""
-    limit = limits_for("board").storage_file_bytes
+    limit = folders[-1].upload_bytes
     spellings = Counter(map(_folded, sizes))
     is_fat = folders[-1].is_fat
     return [
@@ -109,7 +124,7 @@ def files_of(paths: Iterable[str]) -> list[str]:
     return [path for path in paths if not path.endswith("/")]
 
 
-async def mirror(old: NodeFolder, new: NodeFolder, on_set_aside: Callable[[str, str], None]) -> None:
+async def mirror(old: Source, new: NodeFolder, on_set_aside: Callable[[str, str], None]) -> None:
     """Sets a file of the new node aside, unless the copy starts with its content. The callback gets name and URL."""
     sizes, present = await old.sizes(), await new.sizes()
     names = copyable(sizes, old, new)
@@ -128,7 +143,7 @@ async def mirror(old: NodeFolder, new: NodeFolder, on_set_aside: Callable[[str, 
         if name.endswith("/"):
             await _make_folder(new, name)
             continue
-        content = await old.request("GET", name)
+        content = await old.content(name)
         if name in present and not content.startswith(earlier := await new.request("GET", name)):
             await set_aside(name, earlier)
         await new.request("PUT", name, content)

@@ -2,9 +2,11 @@
 
 from collections.abc import Iterator
 from contextlib import contextmanager
+from itertools import pairwise
+from pathlib import Path
 
-from kube32.backup import archive, folder, plan, startup
-from kube32.backup.model import SIMULATOR_LIMITS, Backup
+from kube32.backup import archive, folder, plan, refill, startup
+from kube32.backup.model import Backup
 from kube32.backup.options import Choices
 from kube32.console.errors import UserError
 from kube32.net.hosts import is_loopback
@@ -48,15 +50,9 @@ def restore(cluster: ClusterFolder, record: Record, backup: Backup, choices: Cho
         raise UserError(
             f"--restore cannot be combined with {other[0]}; for a board's limits, use --control-plane devkit"
         )
-    used, kept = folder.check(cluster.path, replace=choices.replace), folder.saved_states(cluster.path)
-    known = folder.credential_files(cluster.path)
-    if record.control_plane:
-        psram_bytes = boards.read(record.control_plane, record.boards_folder).psram_bytes
-        target = plan.Target((cluster.name,), plan.board_limits(psram_bytes), used, kept, known)
-    else:
-        target = plan.Target(
-            startup.own_nodes(cluster.name, record.nodes), SIMULATOR_LIMITS, used, kept, known
-        )
+    board = boards.read(record.control_plane, record.boards_folder) if record.control_plane else None
+    own_nodes = startup.own_nodes(cluster.name, 1 if board else record.nodes)
+    target = folder.target(cluster.path, own_nodes, board, replace=choices.replace)
     if backup.source.mdns_name and "--mdns" not in given:
         record.options = [*record.options, "--mdns", backup.source.mdns_name]
     planned = plan.prepare(backup, target, choices)
@@ -64,7 +60,16 @@ def restore(cluster: ClusterFolder, record: Record, backup: Backup, choices: Cho
     _check_addresses(record)
     prepare_data_dir(cluster.path, "", "this path must be a writable directory")
     cluster.write(record)
-    startup.report(planned, folder.install(cluster.path, planned, files))
+    kept = folder.install(cluster.path, planned, files, _storage_of(record))
+    refill.run(planned)
+    startup.report(planned, kept)
+
+
+def _storage_of(record: Record) -> Path | None:
+    """Returns the value of the last --storage among the cluster's options."""
+    words = [part for word in record.options for part in word.split("=", word.startswith("--"))]
+    given = [value for flag, value in pairwise(words) if flag == "--storage"]
+    return Path(given[-1]) if given else None
 
 
 def _check_addresses(record: Record) -> None:

@@ -44,7 +44,7 @@ _PATHS = ("--storage", "--console", "--egress-ca", "--snapshot-dir")
     sections={
         "Options for the firmware": ("--board", "--control-plane", "--chip-heap", "--qemu"),
         "Network options": ("--listen", "--network", "--ingress", "--plain", "--no-plain"),
-        "Options for restoring a backup": ("--restore", "--replace", "--revoke", "--offline"),
+        "Options for restoring a backup": ("--restore", "--replace", "--revoke", "--offline", "--outputs-on"),
     },
 )
 @click.argument(
@@ -166,6 +166,7 @@ def up(
     revoke: tuple[str, ...] = (),
     offline: bool = False,
     partial: bool = False,
+    outputs_on: bool = False,
     chip_heap: bool = False,
 ) -> None:
     """Start a cluster in the background.
@@ -179,7 +180,7 @@ def up(
         raise UserError("give either --plain or --no-plain")
     plain = "" if no_plain else plain
     named = bool(words) and not words[0].startswith("-")
-    backup, choices = None, Choices(replace, revoke, offline, partial)
+    backup, choices = None, Choices(replace, revoke, offline, partial, outputs_on)
     if restore:
         from kube32.sim import restoring  # slow to import
 
@@ -187,7 +188,7 @@ def up(
             raise UserError("--restore does not apply to a control plane in QEMU")
         backup = click.get_current_context().with_resource(restoring.opened(restore))
     elif choices != Choices():
-        raise UserError("--replace, --revoke, --offline and --partial need --restore FILE")
+        raise UserError("--replace, --revoke, --offline, --partial and --outputs-on need --restore FILE")
     unnamed = backup.source.name if backup else default_name()
     cluster = ClusterFolder(check_name(words[0], "") if named else check_name(unnamed))
     previous = cluster.record.options if cluster.record else []

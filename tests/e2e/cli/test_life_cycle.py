@@ -230,7 +230,7 @@ def test_the_firmware_as_control_plane(home: Home) -> None:
     assert json.loads(home.type(*ASK))["count"] == 2
     assert home.type("kubectl", "get", "pod", "counter", "-o", "jsonpath={.spec.nodeName}") == "desk-2"
     assert "k32node: serving" in home.sim("logs")
-    assert "lost when the control plane restarts" in home.type("kube32-cli", "checkpoint", "counter")
+    assert "so a copy is in" in home.type("kube32-cli", "checkpoint", "counter")
 
     for name in ("desk-2", "desk"):
         os.kill(int((home.folder / ".kube32" / name / "lock").read_text()), signal.SIGKILL)

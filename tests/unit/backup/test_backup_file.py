@@ -147,3 +147,12 @@ def test_a_cut_connection_keeps_the_earlier_backup(tmp_path, monkeypatch, error)
         assert [path.read_bytes() for path in tmp_path.iterdir()] == [b"earlier"]
     assert create(monkeypatch, file, sent).exit_code == 0
     assert content(file)[1:] == content(OF_FIRMWARE)[1:] and stat.S_IMODE(file.stat().st_mode) == 0o600
+
+
+@pytest.mark.parametrize(("cut", "cause"), [(None, "another cluster"), (-1, "move it away first")])
+def test_the_backup_of_another_cluster_or_a_damaged_one_is_not_replaced(tmp_path, monkeypatch, cut, cause):
+    before = Path(OF_SIMULATOR).read_bytes()[:cut]
+    (tmp_path / "file").write_bytes(before)
+    ended = create(monkeypatch, tmp_path / "file", stream())
+    assert ended.exit_code == 1 and cause in ended.output
+    assert [path.read_bytes() for path in tmp_path.iterdir()] == [before]

@@ -88,6 +88,10 @@ class Board {
 
     // Turns off the strips that were in use before the node restarted. `folder` is that of saved outputs.
     void recover_outputs(std::string folder);
+    // The lines of /savedOutputs (contract/kubelet.yaml).
+    std::string saved_outputs() const;
+    // Stores one such line at once. Returns 0 or an error of the pod ABI.
+    int32_t put_saved_output(std::string_view line);
 
     // As `allocate`; it also starts the drivers.
     Error claim(const Request &request, Bits preferred, std::unique_ptr<Claim> &into);

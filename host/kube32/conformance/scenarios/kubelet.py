@@ -43,6 +43,7 @@ async def refusals(s: Session) -> None:
         ),
         ("hold without a uid", 400, "POST", f"checkpoint/{main}?leave=frozen&checkpoint=a", None),
         ("hold of a pod that keeps running", 400, "POST", f"checkpoint/{main}?checkpoint=a&uid=b", None),
+        ("another method for saved outputs", 405, "POST", "savedOutputs", b""),
         ("another method for saved state", 405, "POST", "savedStates", b""),
         (
             "saved state of an unknown kind",

@@ -4,6 +4,7 @@ import asyncio
 from contextlib import closing
 from typing import Any
 
+from kube32.client import saved_outputs
 from kube32.conformance import pods, workers
 from kube32.conformance.board import Bench, on_each_board
 from kube32.conformance.errors import Skipped
@@ -16,6 +17,7 @@ from kube32.contract import ABI
 from kube32.contract.hardware import NAMES
 from kube32.model.hardware.parts import from_option
 from kube32.model.objects import Obj, labels_of
+from kube32.model.output_levels import PinLevel
 from kube32.system.loop import open_unix_connection
 
 PERM, AGAIN, FAULT, INVAL, NOENT, BUSY = (
@@ -94,6 +96,31 @@ async def saved_outputs_and_arguments(b: Bench) -> None:
     await b.delete("a")
     await b.start("a", "esp32.io/gpio-1")
     await b.expect(NOENT, "a", "k32_gpio_load", 1)
+
+
+@on_each_board()
+async def saved_outputs_in_backups(b: Bench) -> None:
+    """The node lists the number that a pod has saved with a pin, and the pod loads one that a restore has written."""
+    s = b.s
+    await b.start("a", "esp32.io/gpio-1")
+    await b.expect(0, "a", "k32_gpio_save", 1, 7)
+    holder = (await s.call("GET", s.path("Pod", "a")))["metadata"]["uid"]
+    listed = await saved_outputs.read(s.side.client, b.node) or []
+    s.expect("the node lists the number", PinLevel(1, holder, 7) in listed)
+    await saved_outputs.write(s.side.client, b.node, PinLevel(1, holder, 60))
+    await b.expect(60, "a", "k32_gpio_load", 1)
+    path = s.path("Node", b.node, "proxy/savedOutputs")
+    for line in (
+        b"",
+        b"1 a",
+        b"49 a 1",
+        b"1 a -1",
+        b"1 a 2147483648",
+        b"1 a\nb 1",
+        b"1 " + b"a" * 100 + b" 1",
+    ):
+        await s.compare(f"the line {line[:20]!r}", 400, "PUT", path, line, {"Content-Type": "text/plain"})
+    await b.expect(60, "a", "k32_gpio_load", 1)
 
 
 @on_each_board("keyboard")

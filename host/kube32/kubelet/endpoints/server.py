@@ -126,6 +126,7 @@ class KubeletServer:
         node_log: NodeLog | None = None,
         saved_states: SavedStates | None = None,
         images: Images | None = None,
+        saved_outputs: Answer | None = None,
     ) -> None:
         self._node_log = node_log or NodeLog()
         self.port = 0
@@ -160,6 +161,8 @@ class KubeletServer:
         }
         if saved_states is not None:
             self._routes["savedStates"] = partial(answer_states, saved_states, limits)
+        if saved_outputs is not None:
+            self._routes["savedOutputs"] = saved_outputs
         if images is not None:
             self._routes["preload"] = partial(answer_preload, images)
         if capacity is not None:

@@ -2,6 +2,7 @@
 
 from collections.abc import Callable
 from contextlib import aclosing
+from pathlib import Path
 
 from kube32.client.cluster import Cluster
 from kube32.client.polling import states_of
@@ -12,6 +13,9 @@ from kube32.model.objects import Obj, containers, node_of
 from kube32.operations.migration.saved_states import WIDEST_LIMITS
 from kube32.operations.programs import for_file
 from kube32.operations.sinks import opened
+from kube32.system.files import make_private_folder
+from kube32.system.home import state_folder
+from kube32.system.names import child
 
 FINAL_PHASES = ("Saved", "Completed", "Failed")
 Phase = Callable[[Obj], None]
@@ -72,6 +76,22 @@ async def export(cluster: Cluster, name: str, target: str) -> tuple[int, str]:
         data = await for_file(cluster, target, data)
         file.write(data)
     return len(data), data[-K32S.trailer_bytes :].hex()
+
+
+async def keep_copy(cluster: Cluster, name: str) -> Path:
+    """Writes the Checkpoint's data to a private folder of this user, because it has Secrets. Raises UserError."""
+    folder = state_folder() / "checkpoints"
+    try:
+        make_private_folder(folder)
+    except OSError as error:
+        raise UserError(
+            f"checkpoint/{name} is lost when the control plane restarts, and {folder} cannot take a copy: "
+            f"{error.strerror}; repeat the command with -o FILE",
+            1,
+        ) from None
+    file = child(folder, f"{cluster.namespace}.{name}.k32s")
+    await export(cluster, name, str(file))
+    return file
 
 
 def was_not_stored(status: Obj) -> bool:
