@@ -27,7 +27,7 @@ from kube32.model.objects import (
 )
 from kube32.model.output_levels import PinLevel, with_outputs_off
 from kube32.model.state_records import MAX_GENERATION, StateRecord
-from kube32.model.workloads import KINDS, NO_UID, Workload, workload_of
+from kube32.model.workloads import KINDS, Workload, workload_of
 from kube32.operations import node_folder
 from kube32.operations.node_folder import NodeFolder
 
