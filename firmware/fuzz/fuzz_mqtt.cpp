@@ -1,6 +1,6 @@
 // Any bytes from an MQTT broker. The first byte sets the size of the reads, which must not change the
 // packets. A message's topic and payload also serve as two topic filters.
-#include "kube32/mqtt/filters.hpp"
+#include "kube32/formats/mqtt_filters.hpp"
 #include "kube32/mqtt/packets.hpp"
 
 #include <cstdlib>

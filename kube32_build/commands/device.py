@@ -453,9 +453,10 @@ def pull(file: Path, force: bool, port: Any) -> None:
 
 @journal.command()
 @click.argument("file", type=_PATH, metavar="FILE")
-@click.option("--force", is_flag=True, help="Reset a board that runs pods, and overwrite a newer journal.")
+@force_option
+@click.option("--overwrite-newer", is_flag=True, help="Also replace a journal that is newer than FILE.")
 @with_port
-def push(file: Path, force: bool, port: Any) -> None:
+def push(file: Path, force: bool, overwrite_newer: bool, port: Any) -> None:
     """Write FILE to the board's journal partition."""
     from kube32_build.device import identity, journals
     from kube32_build.device.loader import connected
@@ -473,7 +474,7 @@ def push(file: Path, force: bool, port: Any) -> None:
     with connected(port) as loader:
         try:
             with screen.progress("writing", len(image)) as progress:
-                journals.push(loader, image, progress, force=force)
+                journals.push(loader, image, progress, overwrites_newer=overwrite_newer)
         finally:
             loader.start()
     screen.say(f"wrote the journal {file} to the board, at revision {journals.revision(image)}")

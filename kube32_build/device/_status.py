@@ -5,7 +5,7 @@ from collections.abc import Mapping
 _ALWAYS = {"node", "version"}
 _OF_KUBELET = {"uptimeMs", "pods", "tls"}
 # What commands base their decisions on. Other values may change from one response to the next.
-_DECISIVE = ("node", "role", "version", "mac", "pods", "tls", "link", "reason")
+_DECISIVE = ("node", "role", "version", "mac", "pods", "statefulPods", "tls", "link", "reason")
 
 Summary = tuple[frozenset[str], tuple[str | None, ...]]
 

@@ -208,10 +208,11 @@ def has_pods(status: dict[str, str]) -> bool:
 
 
 def check_no_pods(port: Port, remedy: str) -> None:
-    """Raises UserError with `remedy`, which may name {node}, if a reset would end pods."""
+    """Raises UserError with `remedy`, which may name {node}, if a reset would lose what a restart keeps."""
     _, status = inspect(port, SILENCE_S)
-    if has_pods(status):
-        node, count = status["node"], status["pods"]
+    count = status.get("statefulPods", status.get("pods"))  # nodes of 0.9.0 report only the second
+    if has_pods(status) and count != "0":
+        node = status["node"]
         pods = "a pod" if count == "1" else f"{count} pods"
         raise UserError(
             f"{node} runs {pods}, whose memory a reset would discard. {remedy.format(node=node)}", Exit.BOARD

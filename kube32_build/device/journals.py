@@ -70,8 +70,8 @@ def pull(loader: Loader, progress: Progress) -> bytes:
     return loader.read(place.offset, place.size, progress)
 
 
-def push(loader: Loader, image: bytes, progress: Progress, *, force: bool) -> None:
-    """Writes a journal into the board. Raises UserError, also if the board has a newer one and `force` is not set."""
+def push(loader: Loader, image: bytes, progress: Progress, *, overwrites_newer: bool) -> None:
+    """Writes a journal into the board. Raises UserError, also for a newer one there, unless it `overwrites_newer`."""
     place = _place(loader)
     if len(image) != place.size:
         raise UserError(
@@ -80,9 +80,9 @@ def push(loader: Loader, image: bytes, progress: Progress, *, force: bool) -> No
         )
     if not revision(image):
         raise UserError("the file is not a journal; run kube32-cli journal check FILE for details")
-    if not force and revision(loader.read(place.offset, place.size)) > revision(image):
+    if not overwrites_newer and revision(loader.read(place.offset, place.size)) > revision(image):
         raise UserError(
-            "the board's journal is newer than the file. Nothing was written; use --force to overwrite it",
+            "the board's journal is newer than the file. Nothing was written; to replace it, add --overwrite-newer",
         )
     loader.write(place.offset, image, progress)
 

@@ -4,7 +4,7 @@ import textwrap
 
 import pytest
 
-from kube32.contract.outputs import MOST_GUARD_BYTES, reason_text
+from kube32.contract.outputs import MOST_GUARD_BYTES, MOST_OWN_GUARD_BYTES, reason_text
 from kube32.hardware.saved_outputs import SavedOutputs
 from kube32.wasm.interlocks import Interlocks
 from tests.devices import drivers, rig
@@ -149,6 +149,14 @@ def test_too_many_guards_keep_the_output_off(guards):
     for file in "abcde":
         assert device.send(RELEASE, file=file)["reason"] == "no_verdict"
     assert not device.was_on
+
+
+@pytest.mark.parametrize("kind", ["c-pin", "python-bus"])
+def test_a_users_driver_reads_more_guards_than_a_built_in_one(kind):
+    guards = " well:relay.on".rjust(MOST_OWN_GUARD_BYTES, "a")
+    device = Watched(kind, env={"DEVICE_GUARDS": guards})
+    device.send(RELEASE)
+    assert device.send(ON)["ok"] and device.is_on
 
 
 @pytest.mark.parametrize("kind", ENTITIES)

@@ -43,7 +43,7 @@ TOOLS = {
     "conformance": "client python rules sdk",
     "project": _LANGUAGES,
     "operations": f"project {_LANGUAGES} backup client mqtt oci store",
-    "deploy": f"operations project {_LANGUAGES} api client controllers",
+    "deploy": f"operations project {_LANGUAGES} api client controllers mqtt",
     "testing": f"deploy operations project {_LANGUAGES} client conformance",
     "check": f"testing deploy operations project {_LANGUAGES} api",
     "cli": f"check testing deploy operations project {_LANGUAGES} backup bridge client conformance ui",

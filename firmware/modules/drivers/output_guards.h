@@ -8,7 +8,11 @@
 #include "output_decision.h"
 #include "request.h"
 
-enum { MOST_GUARD_BYTES = 512, DEVICE_NAME_BYTES = 64 };
+// A built-in driver has one output. A driver that can have many raises this limit.
+#ifndef MOST_GUARD_BYTES
+#define MOST_GUARD_BYTES 512
+#endif
+enum { DEVICE_NAME_BYTES = 64 };
 
 // The including file defines these.
 // Memory that lasts until the next call of another function of that file.

@@ -107,6 +107,8 @@ static void put_whole_description(void) {
         put(described_entities().at ? ",\"outputs\":[]" : ",\"entities\":{},\"outputs\":[]");
     else if (HAS_FEATURES) // it tells `deploy` that they are restored
         put(",\"outputs\":[]");
+    if (OUTPUT_PARTS > FIRST_NAMED)
+        put_number(",\"guard_bytes\":", MOST_GUARD_BYTES);
     if (OUTPUTS_ARE_DIMMABLE)
         put(",\"dimmable\":[]");
     for (uint32_t i = FIRST_NAMED_FEATURE; i < FEATURE_COUNT; i++) {

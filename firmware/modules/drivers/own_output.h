@@ -31,6 +31,9 @@ enum { IS_MAIN_DIMMABLE = IS_DIMMABLE };
 #define OUTPUT_TYPE "switch"
 #endif
 #define USAGE "send the action toggle, or set with on true or false"
+// The guards are read into `out`, which has 64 bytes more for the Device's name.
+#define MOST_GUARD_BYTES (BUFFER_BYTES < 2048 ? BUFFER_BYTES - 64 : 1984)
+
 #include "json.h"
 #include "output_command.h"
 #include "output_text.h"

@@ -32,6 +32,13 @@ std::string work_of(Container &container) {
     return now + " " + number(run->processor_ns() / 1000000) + " ms";
 }
 
+// Whether a reset loses more than a graceful restart. A driver starts again after both, but only the latter
+// saves a meter's last pulses.
+bool has_unsaved_state(const PodWorker &pod) {
+    const JsonView driver = (*pod.pod())["metadata"]["labels"][names::label_driver];
+    return !driver || driver.is("pulse-meter");
+}
+
 } // namespace
 
 Facts console_facts(std::string_view command, const Options &options, Registry &registry,
@@ -40,10 +47,11 @@ Facts console_facts(std::string_view command, const Options &options, Registry &
     const auto put = [&facts](std::string_view name, std::string value) {
         facts.emplace_back(name, std::move(value));
     };
-    uint64_t used = 0;
+    uint64_t used = 0, stateful = 0;
     for (const PodPtr &pod : registry.all()) {
         const uint64_t bytes = pod->memory_bytes();
         used += bytes;
+        stateful += has_unsaved_state(*pod);
         if (command == "POOL") {
             put(pod->space() + "/" + pod->name(), number(bytes));
         } else if (command == "TASKS") {
@@ -60,6 +68,7 @@ Facts console_facts(std::string_view command, const Options &options, Registry &
         put("version", std::string(names::version));
         put("uptimeMs", number(uptime_ms));
         put("pods", number(registry.all().size()));
+        put("statefulPods", number(stateful));
         put("tls", options.proof.empty() ? "on" : "off");
         if constexpr (wasm::native::is_available) {
             put(native_code::engine_fact, std::string(native_code::engine()));

@@ -10,6 +10,9 @@
 #include "kube32/base/memory.hpp"
 #include "kube32/base/pod_pool.hpp"
 #include "kube32/base/time.hpp"
+#include "kube32/formats/mqtt_filters.hpp"
+#include "kube32/formats/strings.hpp"
+#include "kube32/generated/api_mqtt.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/names.hpp"
 #include "kube32/hardware/board.hpp"
@@ -129,6 +132,20 @@ uint32_t Run::random() {
 
 std::optional<std::string_view> Run::env(std::string_view name) {
     return name == names::variable_http_open ? "1" : environment_.find(name);
+}
+
+// The control plane checks the grant too, but only after the call has returned.
+int32_t Run::publish(std::string_view topic, Bytes payload) {
+    std::string_view name = topic;
+    if (consume(name, mqtt::contract::pod_prefix) && settings_.object != nullptr &&
+        !mqtt::is_listed((*settings_.object)->annotation(names::ann_mqtt_publish), name)) {
+        return abi::K32_ERR_PERM;
+    }
+    if (platform::VirtualTime *time = platform::virtual_time()) {
+        time->note_event(publisher_->space(), topic, payload);
+    }
+    const int32_t error = publisher_->publish(topic, payload);
+    return error != 0 ? error : node_.subscribers(publisher_->space(), topic);
 }
 
 std::string Run::guards() {

@@ -231,13 +231,7 @@ class Run final : public wasm::PodServices, public wasm::Carried {
     std::optional<wasm::JoinedString> argument(uint32_t index) override;
     std::optional<wasm::JoinedString> variable(uint32_t index) override;
     bool has(abi::Grant grant) override { return settings_.grants >> unsigned(grant) & 1; }
-    int32_t publish(std::string_view topic, Bytes payload) override {
-        if (platform::VirtualTime *time = platform::virtual_time()) {
-            time->note_event(publisher_->space(), topic, payload);
-        }
-        const int32_t error = publisher_->publish(topic, payload);
-        return error != 0 ? error : node_.subscribers(publisher_->space(), topic);
-    }
+    int32_t publish(std::string_view topic, Bytes payload) override;
     int32_t save_state(Bytes value) override;
     int32_t load_state(std::string &value) override;
     wasm::ChannelTable &channels() override { return channels_; }

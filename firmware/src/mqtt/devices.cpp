@@ -3,11 +3,11 @@
 #include "discovery.hpp"
 
 #include "kube32/api/device_reports.hpp"
+#include "kube32/formats/mqtt_filters.hpp"
 #include "kube32/generated/api_mqtt.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/messages_devices.hpp"
 #include "kube32/generated/messages_mqtt.hpp"
-#include "kube32/mqtt/filters.hpp"
 
 #include <algorithm>
 

@@ -5,12 +5,12 @@
 #include "kube32/async/wait_for.hpp"
 #include "kube32/base/memory.hpp"
 #include "kube32/base/node_log.hpp"
+#include "kube32/formats/mqtt_filters.hpp"
 #include "kube32/formats/strings.hpp"
 #include "kube32/formats/utf8.hpp"
 #include "kube32/generated/api_mqtt.hpp"
 #include "kube32/generated/messages_mqtt.hpp"
 #include "kube32/generated/messages_tls.hpp"
-#include "kube32/mqtt/filters.hpp"
 
 #include <algorithm>
 

@@ -1,12 +1,12 @@
 #include "pods.hpp"
 
 #include "kube32/api/formats/checkpoints.hpp"
+#include "kube32/formats/mqtt_filters.hpp"
 #include "kube32/generated/abi.hpp"
 #include "kube32/generated/api_mqtt.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/messages_mqtt.hpp"
 #include "kube32/generated/names.hpp"
-#include "kube32/mqtt/filters.hpp"
 
 namespace kube32::mqtt {
 

@@ -1,7 +1,7 @@
 // MQTT packets and filters, with the examples and rules of the MQTT 3.1.1 standard.
 #include "../../src/mqtt/discovery.hpp"
 
-#include "kube32/mqtt/filters.hpp"
+#include "kube32/formats/mqtt_filters.hpp"
 #include "kube32/mqtt/packets.hpp"
 
 #include "../testing.hpp"

@@ -9,7 +9,7 @@ from pathlib import Path
 from kube32.api.schema import schemas
 from kube32.boards import limits
 from kube32.console.errors import UserError
-from kube32.console.findings import Finding, Findings, Place
+from kube32.console.findings import Finding, Findings, Place, Severity
 from kube32.contract.devices import DRIVERS
 from kube32.deploy import admission, environment, guards, planning, service_name
 from kube32.deploy.entity_checks import missing_output
@@ -130,7 +130,8 @@ class _Checker:
         if wanted.rules:
             self._check_rules(wanted.rules)
         planning.warn_of_unknown_devices(plan, is_complete=True)
-        findings.extend(environment.warnings(wanted, self._valid))
+        # The cluster may have the variables, in a deployed Secret or from an earlier --env.
+        findings.extend(environment.problems(wanted, self._valid, Severity.WARNING))
         if not self._findings.error_count:  # a faulty setting may allow the call
             findings.extend(destinations.unresolved(wanted))
         for obj, code in wanted.python_programs:
@@ -210,7 +211,7 @@ class _Checker:
             self._findings.extend(plan.rules.rule_set.warnings)
             plan.inventory.devices.update((name_of(number), number) for number in plan.rules.numbers)
             plan.rules_file = file
-            guards.check_limits(plan)
+            guards.check_limits(plan, plan.descriptions)
         if plan.rules is None:
             self._add_faulty_devices(file.name)
 

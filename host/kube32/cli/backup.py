@@ -195,7 +195,7 @@ def restore_state(context: click.Context, file: str, old: str, node: str, output
     """Give a lost node's values and files to its replacement.
 
     OLD is the node's name in the backup. Run it before you move the workloads there with
-    kube32-cli deploy --node NEW --force.
+    kube32-cli deploy --node NEW --lose-values.
 
     Exits with 3 if the node has taken only a part.
     """

@@ -7,12 +7,14 @@ from pathlib import Path
 
 import click
 
+from kube32.cli.consents import consent_options, given
 from kube32.cli.options import HERE, PATH, output_option, wants_json
 from kube32.cli.pod_options import env_changes, pod_options
 from kube32.client.cluster import Cluster, run_in_cluster
 from kube32.console.errors import UserError
 from kube32.console.option_sections import OptionSections
 from kube32.console.output import print_json
+from kube32.deploy.consents import Consent
 from kube32.formats.user_files import read_once
 from kube32.model.objects import Obj
 from kube32.operations.names import plain_name
@@ -25,7 +27,7 @@ _PROJECT_OPTIONS = {
     "dry_run",
     "plan",
     "prune",
-    "force",
+    *(consent.name.lower() for consent in Consent),
     "strict",
 }  # they need no program
 
@@ -35,6 +37,7 @@ _PROJECT_OPTIONS = {
     sections={
         "Options for the program's pod": ("--env", "--port", "--hardware", "--topics", "--tick", "--memory"),
         "Options for a single module": ("--name", "--embed", "--replace"),
+        "Options that lift a refusal": tuple(consent.value for consent in Consent),
     },
 )
 @click.argument("source", type=PATH, metavar="[DIR|FILE.wasm]", default=HERE)
@@ -47,11 +50,7 @@ _PROJECT_OPTIONS = {
     is_flag=True,
     help="Delete the project's objects that its files no longer list.",
 )
-@click.option(
-    "--force",
-    is_flag=True,
-    help="Also change or delete what another project owns or uses, or go on without saved values or files.",
-)
+@consent_options(*Consent)
 @click.option(
     "--strict",
     is_flag=True,
@@ -76,8 +75,8 @@ def deploy(
     output: str,
     plan: bool = False,
     prune: bool = False,
-    force: bool = False,
     strict: bool = False,
+    **consent_flags: bool,
 ) -> None:
     """Deploy a project or a module.
 
@@ -125,7 +124,7 @@ def deploy(
 
     async def verb(cluster: Cluster, wanted: Wanted, *, as_json: bool) -> int:
         wanted.findings.raise_first_error()
-        options = Options(prune, force, replace=replace, strict=strict)
+        options = Options(prune, consents, replace=replace, strict=strict)
         if plan:
             planned = await workflow.plan(cluster, wanted, options)
             await deploying.show(workflow.home(cluster, wanted), planned, as_json=as_json)
@@ -163,9 +162,10 @@ def deploy(
             raise
 
     context.with_resource(read_once())
-    if (prune or force) and source.is_file():
-        raise click.UsageError("--prune and --force apply only to a project's folder")
-    if dry_run and (plan or strict or ((prune or force) and not Project(source).is_python)):
+    consents = given(consent_flags)
+    if (prune or consents) and source.is_file():
+        raise click.UsageError(f"{'--prune' if prune else min(consents)} applies only to a project's folder")
+    if dry_run and (plan or strict or consents or (prune and not Project(source).is_python)):
         raise click.UsageError("--dry-run does not contact the cluster; use --plan instead")
     if source.is_dir() and Project(source).is_compiled:
         from kube32.project.build import build

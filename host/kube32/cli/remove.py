@@ -13,7 +13,7 @@ from kube32.formats.user_files import read_once
 @click.argument("project", metavar="DIR|NAME")
 @click.option("-y", "--yes", is_flag=True, help="Do not ask for confirmation.")
 @click.option("--plan", is_flag=True, help="Print what would be deleted, and change nothing.")
-@click.option("--force", is_flag=True, help="Also delete Devices that the rules of other projects use.")
+@click.option("--force", is_flag=True, help="Also delete what other rules, drivers or programs use.")
 @click.pass_context
 def remove(context: click.Context, project: str, yes: bool, plan: bool, force: bool) -> None:
     """Turn a project's outputs off, and delete it from the cluster.

@@ -6,9 +6,11 @@ from typing import TYPE_CHECKING
 
 import click
 
+from kube32.cli.consents import consent_options, given
 from kube32.cli.options import PATH, InOrder, output_option, wants_json
 from kube32.client.cluster import Cluster, Target, connected, run_in_cluster
 from kube32.console.output import print_json
+from kube32.deploy.consents import Consent
 
 if TYPE_CHECKING:
     from kube32.rules import Compiled
@@ -49,9 +51,9 @@ def rules() -> None:
 @rules.command("apply")
 @click.argument("file", type=PATH)
 @click.option("--prune", is_flag=True, help="Delete the numbers and flags that the file no longer lists.")
-@click.option("--force", is_flag=True, help="Replace rules of the same name that came from another file.")
+@consent_options(Consent.TAKE_OVER, Consent.BREAK_DEPENDENTS, Consent.LOSE_VALUES)
 @click.pass_context
-def apply(context: click.Context, file: Path, prune: bool, force: bool) -> None:
+def apply(context: click.Context, file: Path, prune: bool, **consent_flags: bool) -> None:
     """Check a rules file and run it.
 
     If its rules already run, they are updated without a restart. A file with a mistake changes nothing.
@@ -60,7 +62,7 @@ def apply(context: click.Context, file: Path, prune: bool, force: bool) -> None:
     from kube32.deploy.plan import Options
 
     async def verb(cluster: Cluster) -> int:
-        await rule_sets.apply(cluster, file, Options(prune=prune, force=force))
+        await rule_sets.apply(cluster, file, Options(prune, given(consent_flags)))
         return 0
 
     run_in_cluster(context.obj, verb)

@@ -99,6 +99,7 @@ class Names:
     variable_idle: Final = "K32_IDLE_TICKS"
     variable_http_open: Final = "K32_HTTP_OPEN"
     variable_guards: Final = "DEVICE_GUARDS"
+    variable_identity: Final = "CONFIG_KUBE32_ID"
     finalizer_rules: Final = "kube32.io/rules-restart"
     limit_prefix: Final = "[LIMIT] "
     handler_failed_prefix: Final = "[python] a handler failed: "

@@ -10,6 +10,7 @@ REASONS: dict[str, str] = _DATA["reasons"]
 """The words for each code. They may have the field {by}."""
 MOST_GUARD_FILES: int = _DATA["most_guard_files"]
 MOST_GUARD_BYTES: int = _DATA["most_guard_bytes"]
+MOST_OWN_GUARD_BYTES: int = _DATA["most_own_guard_bytes"]
 
 
 def reason_text(report: Mapping[str, object]) -> str:

@@ -18,3 +18,4 @@ reasons:
 # Beyond either limit, the output stays off.
 most_guard_files: 4    # the rules files that can block one output
 most_guard_bytes: 512  # of a driver pod's annotation kube32.io/guards
+most_own_guard_bytes: 1984  # the same for a Python driver, and at most for a compiled one with named outputs

@@ -840,6 +840,7 @@ names:
   variable_idle: K32_IDLE_TICKS                  # k32_env_get finds it unless KUBE32_EVERY_TICK has turned skipping off
   variable_http_open: K32_HTTP_OPEN              # stored modules read it before k32_http_open; it is not listed in the environment
   variable_guards: DEVICE_GUARDS                 # always has the present value of that annotation
+  variable_identity: CONFIG_KUBE32_ID            # if a new pod has it without a value, it gets its workload's identity
   finalizer_rules: kube32.io/rules-restart       # keeps a deleted rules pod until it is replaced
   limit_prefix: "[LIMIT] "  # of a log line in which a node reports an exceeded limit
   handler_failed_prefix: "[python] a handler failed: "  # of a log line that becomes an Event

@@ -7,6 +7,7 @@ from dataclasses import dataclass, field, replace
 from kube32.client.api import ApiError
 from kube32.console.errors import UserError
 from kube32.console.findings import Findings
+from kube32.deploy.consents import Consent
 
 Report = Callable[[str], None]
 Work = Callable[[], Awaitable[str | None]]
@@ -39,10 +40,11 @@ class Action:
 
 @dataclass(frozen=True, slots=True)
 class Loss:
-    """Stored data that cannot follow a move. `fate` continues "SUBJECT would", as in "lose its value"."""
+    """Stored data that cannot be kept. `fate` continues "SUBJECT would", as in "lose its value"."""
 
     subject: str
     fate: str
+    consent: Consent = Consent.LOSE_VALUES
 
 
 @dataclass(slots=True)
@@ -58,11 +60,12 @@ class Actions:
         """Appends an action."""
         self.items.append(Action(run, subject, detail, is_quiet))
 
-    def check_losses(self, *, force: bool) -> None:
-        """Raises UserError with all the losses, because one --force accepts them all. With it, they are warnings."""
-        if self.losses and not force:
-            lines = "\nkube32-cli: ".join(f"{loss.subject} would {loss.fate}" for loss in self.losses)
-            raise UserError(f"{lines}; to move it anyway, add --force", 1)
+    def check_losses(self, consents: frozenset[Consent]) -> None:
+        """Raises UserError with every loss that lacks its consent. Otherwise the losses become warnings."""
+        if refused := [loss for loss in self.losses if loss.consent not in consents]:
+            lines = "\nkube32-cli: ".join(f"{loss.subject} would {loss.fate}" for loss in refused)
+            options = " ".join(dict.fromkeys(loss.consent for loss in refused))
+            raise UserError(f"{lines}; to accept that, add {options}", 1)
         self.findings.warn(*(f"{loss.subject} will {loss.fate}" for loss in self.losses))
 
     @property

@@ -13,10 +13,10 @@ from kube32.model.objects import (
     spec_of,
     uid_of,
 )
-from kube32.model.projects import is_of_page, owners_of
+from kube32.model.projects import is_of_page, owners_of, project_of
 from kube32.model.rule_sets import names_in, rules_of
 from kube32.model.sockets import all_host_ports
-from kube32.operations.objects import short_title
+from kube32.operations.objects import is_applied_by_us, short_title
 from kube32.project import manifests, secrets
 from kube32.project.ownership import other_owners
 
@@ -35,10 +35,16 @@ def kept_for(obj: Obj, project: str) -> str:
     return f"kept for project {', '.join(other_owners(obj, project))}"
 
 
-def add(plan: Plan, rules: str, *, prune: bool) -> None:
+def is_users_route(obj: Obj) -> bool:
+    """Whether it is a Service or an Ingress that deploy has not applied. `kubectl expose` copies a project's labels."""
+    return obj["kind"] in ("Service", "Ingress") and not is_applied_by_us(obj)
+
+
+def add(plan: Plan, rules: str, *, prune: bool, is_removal: bool = False) -> None:
     """`rules` is the name of the wanted rules, or "". Raises UserError.
 
-    An earlier name of the rules, and what is open to the network, need no `prune`.
+    An earlier name of the rules, and what deploy has opened to the network, need no `prune`. Only the removal of the
+    project deletes the user's own routes.
     """
     wanted = [*(step.manifest for step in plan.steps), *(change.manifest for change in plan.changes)]
     listed = {
@@ -50,6 +56,8 @@ def add(plan: Plan, rules: str, *, prune: bool) -> None:
     for obj in plan.inventory.objects:
         is_unused_number = bool(rules) and rules_of(obj) == rules
         if title(obj) in listed or not (is_unused_number or plan.project in owners_of(obj)):
+            continue
+        if is_users_route(obj) and not is_removal:
             continue
         if not (prune or _opens_a_port(obj) or (rules and _is_summary(obj))):
             plan.unlisted.append(title(obj))
@@ -64,14 +72,14 @@ def add(plan: Plan, rules: str, *, prune: bool) -> None:
 
 def _opens_a_port(obj: Obj) -> bool:
     has_node_port = obj["kind"] == "Service" and spec_of(obj).get("type") in ("NodePort", "LoadBalancer")
-    return has_node_port or obj["kind"] == "Ingress" or is_of_page(obj)
+    return is_applied_by_us(obj) and (has_node_port or obj["kind"] == "Ingress" or is_of_page(obj))
 
 
 def _close_host_ports(plan: Plan, obj: Obj) -> None:
     """A stopped Deployment keeps its saved state, and starts again once it is listed. No other kind can do that."""
     ports = all_host_ports(manifests.pod_of(obj) or {})
     is_running = not all(map(is_finished, plan.inventory.pods_of(obj))) or spec_of(obj).get("replicas")
-    if not (ports and is_running) or other_owners(obj, plan.project):
+    if not (ports and is_running and is_applied_by_us(obj)) or other_owners(obj, plan.project):
         return
     if obj["kind"] != "Deployment":
         raise UserError(
@@ -80,6 +88,20 @@ def _close_host_ports(plan: Plan, obj: Obj) -> None:
             1,
         )
     plan.stopped.append(obj)
+
+
+def check_unused(plan: Plan, option: str) -> None:
+    """Raises UserError if anything uses an object that the plan deletes. `option` is the one that allows that."""
+    projects = {title(obj): project_of(obj) for obj in plan.inventory.objects}
+    for obj in (*plan.deleted, *plan.deleted_others):
+        if users := _users_of(plan, obj):
+            owner = projects.get(users[0])
+            user = f"{users[0]} of project {owner}" if owner else users[0]
+            raise UserError(
+                f"the {obj['kind']} {name_of(obj)} would be deleted, but {user} uses it; "
+                f"change that first, or add {option}",
+                1,
+            )
 
 
 def warn(plan: Plan) -> None:

@@ -1,22 +1,34 @@
-"""Names the environment variables that a project's Python code reads, and that nothing sets."""
+"""Finds the environment variables that a project's Python code reads, and that nothing sets."""
 
 import difflib
 import itertools
 import re
 from collections.abc import Collection, Iterator
 
-from kube32.console.findings import Finding
+from kube32.console.findings import Finding, Findings, Severity
 from kube32.controllers.devices.objects import pod_of
 from kube32.model.objects import Obj, name_of
 from kube32.project import manifests, secrets
 from kube32.project.wanted import Wanted
 
-_FROM_THE_NODE = re.compile(r"HOSTNAME|.*_SERVICE_(HOST|PORT).*")
+_FROM_THE_NODE = re.compile(r"HOSTNAME|DEVICE_(GUARDS|WIRING|TICK_MS)|.*_SERVICE_(HOST|PORT).*")
 _MOST_SUGGESTIONS = 100  # each compares a name with all secrets
 
 
-def warnings(wanted: Wanted, stored: Collection[Obj]) -> Iterator[Finding]:
-    """`stored` has the valid objects as the cluster will have them, with the known Secrets and ConfigMaps."""
+def check(wanted: Wanted, stored: Collection[Obj], findings: Findings) -> None:
+    """As `problems`, for a cluster's objects. Raises UserError if code that needs a variable would get None."""
+    is_test = wanted.secrets_file != secrets.FILE  # it runs without the real secrets, in a temporary cluster
+    for problem in problems(wanted, stored, Severity.WARNING if is_test else Severity.ERROR):
+        if problem.severity is Severity.ERROR:
+            raise problem.place.error(problem.message, 1)
+        findings.add(problem)
+
+
+def problems(wanted: Wanted, stored: Collection[Obj], severity: Severity) -> Iterator[Finding]:
+    """`stored` has the valid objects as the cluster will have them, with the known Secrets and ConfigMaps.
+
+    `severity` is for a call that has no default, and whose result the code does not test.
+    """
     objects = {(obj["kind"], name_of(obj)): obj for obj in stored}
     read = {each.name for _, program in wanted.python_programs for each in program.variable_reads}
     unread = sorted((wanted.secrets or {}).keys() - read)
@@ -34,11 +46,11 @@ def warnings(wanted: Wanted, stored: Collection[Obj]) -> Iterator[Finding]:
             problem = f"nothing sets the variable {each.name!r}"
             candidates = unread if next(unset) < _MOST_SUGGESTIONS else ()
             if close := difflib.get_close_matches(each.name.upper(), candidates, 1, 0.8):
-                yield each.place.warning(f"{problem}; did you mean {close[0]!r} of {wanted.secrets_file}?")
+                message = f"{problem}; did you mean {close[0]!r} of {wanted.secrets_file}?"
+                yield each.place.finding(Severity.WARNING if each.is_optional else severity, message)
             elif not each.is_optional:
-                yield each.place.warning(
-                    f"{problem}, so its value is None; {remedy}, or give the call a default"
-                )
+                message = f"{problem}, so its value is None; {remedy}, or give the call a default"
+                yield each.place.finding(severity, message)
 
 
 def _variables_of(obj: Obj, objects: dict[tuple[str, str], Obj]) -> set[str] | None:

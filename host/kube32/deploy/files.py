@@ -15,6 +15,7 @@ from kube32.controllers.claims.facts import holder_of, uses
 from kube32.deploy import inventory
 from kube32.deploy.actions import Actions, Loss
 from kube32.deploy.change import Change, destination_of
+from kube32.deploy.consents import Consent
 from kube32.deploy.inventory import Inventory
 from kube32.formats.quantity import human_bytes
 from kube32.model.needs import volume_claims
@@ -120,7 +121,8 @@ def _staying(claim: Obj, folder: NodeFolder, files: list[str], cause: str) -> st
 
 
 def _add_loss(actions: Actions, change: Change, cause: str) -> None:
-    actions.losses.append(Loss("the program", f"start on node {change.node} with files missing: {cause}"))
+    fate = f"start on node {change.node} with files missing: {cause}"
+    actions.losses.append(Loss("the program", fate, Consent.LOSE_FILES))
 
 
 def _other_user(found: Inventory, change: Change, claim: Obj) -> str:

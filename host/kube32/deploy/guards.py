@@ -15,12 +15,12 @@ from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
 from kube32.console.errors import UserError
 from kube32.contract import NAMES
-from kube32.contract.devices import REMOVAL
-from kube32.contract.outputs import MOST_GUARD_BYTES, MOST_GUARD_FILES
+from kube32.contract.devices import DRIVERS, REMOVAL
+from kube32.contract.outputs import MOST_GUARD_BYTES, MOST_GUARD_FILES, MOST_OWN_GUARD_BYTES
 from kube32.controllers.devices.guards import guards_in
 from kube32.deploy.actions import Actions
 from kube32.deploy.plan import Plan
-from kube32.model.objects import Obj, is_deleting, name_of
+from kube32.model.objects import Obj, is_deleting, name_of, spec_of
 from kube32.model.outputs import ALL, MAIN
 from kube32.operations.objects import MANAGER
 from kube32.operations.rules import outputs as rule_outputs
@@ -72,7 +72,23 @@ def summaries_after(plan: Plan) -> dict[str, Obj]:
     return kept | ({plan.rules.rule_set.name: plan.rules.summary} if plan.rules else {})
 
 
-def check_limits(plan: Plan) -> None:
+def _most_bytes(plan: Plan, name: str, description: Obj | None) -> int:
+    """The size of the guards that a Device's driver can read. A compiled one states it only once it runs."""
+    step = next((step for step in plan.steps if step.name == name), None)
+    spec = spec_of(step.after if step else plan.inventory.devices.get(name, {}))
+    if "python" in spec:
+        from kube32.project.python import programs  # slow to import
+
+        return MOST_OWN_GUARD_BYTES if spec.get("image") == programs.image() else MOST_GUARD_BYTES
+    if spec.get("driver") in DRIVERS and not spec.get("image"):
+        return MOST_GUARD_BYTES
+    if description is None:
+        return MOST_OWN_GUARD_BYTES
+    stated = description.get("guard_bytes")
+    return stated if isinstance(stated, int) else MOST_GUARD_BYTES
+
+
+def check_limits(plan: Plan, descriptions: dict[str, Obj]) -> None:
     """Raises UserError if a driver could not keep all its guards, so that its output would stay off."""
     own = plan.rules.rule_set.name if plan.rules else ""
     entries, files = defaultdict[str, list[str]](list), defaultdict[str, set[str]](set)
@@ -91,10 +107,11 @@ def check_limits(plan: Plan) -> None:
                 f"({', '.join(sorted(every))}), and the limit is {MOST_GUARD_FILES}; merge some of them",
                 file=plan.rules_file,
             )
-        if own in named and (size := len(" ".join(entries[device]).encode())) > MOST_GUARD_BYTES:
+        size = len(" ".join(entries[device]).encode()) if own in named else 0
+        if size > MOST_GUARD_BYTES and size > (most := _most_bytes(plan, device, descriptions.get(device))):
             raise UserError(
-                f"the blocks and interlocks of {device} take {size} bytes with their names, and the limit is "
-                f"{MOST_GUARD_BYTES}; write block {device}.{ALL}, or shorten the names of the rules or outputs",
+                f"the blocks and interlocks of {device} take {size} bytes with their names, and its driver's "
+                f"limit is {most}; write block {device}.{ALL}, or shorten the names of the rules or outputs",
                 file=plan.rules_file,
             )
 

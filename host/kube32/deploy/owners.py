@@ -11,8 +11,9 @@ from pathlib import Path
 from kube32.client.cluster import Cluster
 from kube32.console.errors import UserError
 from kube32.contract import NAMES
+from kube32.deploy.consents import Consent
 from kube32.deploy.inventory import Inventory
-from kube32.deploy.plan import Options, Plan
+from kube32.deploy.plan import Plan
 from kube32.model.objects import Obj, annotation, name_of, namespace_of
 from kube32.model.projects import SHARED_WITH, owners_of, project_of
 from kube32.model.rule_sets import SUMMARY_KEY, names_in, rules_of
@@ -23,7 +24,6 @@ from kube32.project.ownership import other_owners
 from kube32.project.wanted import Wanted
 from kube32.rules.objects import DEFAULT_NAME, name_in
 
-_FORCE = "or add --force to take it over"
 _ORIGIN = "kube32.io/rules-file"
 
 
@@ -38,10 +38,10 @@ def _is_first_deployment(plan: Plan) -> bool:
     return not has_objects and not all(step.before for step in plan.steps)
 
 
-def check_devices(plan: Plan, rules: str, options: Options) -> None:
+def check_devices(plan: Plan, rules: str) -> None:
     """For the Devices of devices.yaml and pod.yaml."""
     listed = {step.name for step in plan.steps}
-    for step in [] if options.force else plan.steps:
+    for step in [] if Consent.TAKE_OVER in plan.consents else plan.steps:
         owner, other_rules = project_of(step.before), rules_of(step.before)
         users = [each for each in plan.inventory.rules_using(step.name) if is_unrelated(each, listed)]
         if (others := other_owners(step.before, plan.project)) and (step.is_edited or other_rules):
@@ -54,7 +54,7 @@ def check_devices(plan: Plan, rules: str, options: Options) -> None:
             cause = f"already exists, and rules/{rules_of(users[0])} uses it"
         else:
             continue
-        raise step.place.error(f"the Device {step.name} {cause}; rename it, {_FORCE}", 1)
+        raise step.place.error(f"the Device {step.name} {cause}; rename it, or add {Consent.TAKE_OVER}", 1)
 
 
 def _has_same_rules(plan: Plan, name: str) -> bool:
@@ -99,13 +99,13 @@ def record_file(plan: Plan, summary: Obj) -> None:
         annotate(summary, _ORIGIN, _origin_of(plan.rules_file))
 
 
-def check_rules(plan: Plan, name: str, file: Path, options: Options) -> None:
+def check_rules(plan: Plan, name: str, file: Path) -> None:
     """For the rules with this name, and their numbers."""
-    if options.force or _has_same_rules(plan, name):
+    if Consent.TAKE_OVER in plan.consents or _has_same_rules(plan, name):
         return
     if cause := _other_source(plan, name, file):
         raise UserError(
-            f"rules/{name} {cause}; set another 'name' in the file, or add --force to replace them",
+            f"rules/{name} {cause}; set another 'name' in the file, or add {Consent.TAKE_OVER} to replace them",
             1,
             file=file,
         )
@@ -137,26 +137,6 @@ def _other_source(plan: Plan, name: str, file: Path) -> str:
     if is_unrelated(summary, devices) and (not plan.project or _is_first_deployment(plan)):
         return f"already runs for {', '.join(sorted(names_in(summary, 'devices')))}"
     return ""
-
-
-def check_deletions(plan: Plan, rules: str, options: Options) -> None:
-    """For the Devices that the plan deletes."""
-    if not options.force:
-        check_unused(plan.inventory, plan.deleted, {rules, *plan.deleted_rules})
-
-
-def check_unused(found: Inventory, devices: list[Obj], own_rules: set[str]) -> None:
-    """Refuses to delete a Device that other rules need. Only a project protects the numbers that it uses."""
-    for device in devices:
-        for summary in found.rules_using(name_of(device)):
-            owner = project_of(summary)
-            if rules_of(summary) not in own_rules and (owner or not rules_of(device)):
-                user = f"rules/{rules_of(summary)}" + f" of project {owner}" * bool(owner)
-                advice = "change those rules first, or add --force"
-                raise UserError(
-                    f"the Device {name_of(device)} would be deleted, but {user} uses it; {advice}",
-                    1,
-                )
 
 
 async def leave(cluster: Cluster, obj: Obj, project: str) -> None:

@@ -9,6 +9,7 @@ from kube32.console.errors import UserError
 from kube32.contract import NAMES
 from kube32.deploy import migrations
 from kube32.deploy.change import destination_of
+from kube32.deploy.consents import Consent
 from kube32.deploy.inventory import Inventory
 from kube32.model.objects import Obj, annotation, name_of, node_of, spec_of
 from kube32.model.programs import as_reference
@@ -61,15 +62,21 @@ def _is_from_same_folder(program: project_program.Program, deployment: Obj) -> b
     return recorded == _folder_digest(program)
 
 
-async def name_program(cluster: Cluster, wanted: Wanted, found: Inventory, *, force: bool = False) -> None:
+async def name_program(
+    cluster: Cluster, wanted: Wanted, found: Inventory, consents: frozenset[Consent] = frozenset()
+) -> None:
     """A program that the user has not named keeps its Deployment, which owns its saved state."""
     program = wanted.program
     if program and program.folder_name:
-        project_program.use_default_objects(program, await _name(cluster, wanted, program, found, force))
+        project_program.use_default_objects(program, await _name(cluster, wanted, program, found, consents))
 
 
 async def _name(
-    cluster: Cluster, wanted: Wanted, program: project_program.Program, found: Inventory, force: bool
+    cluster: Cluster,
+    wanted: Wanted,
+    program: project_program.Program,
+    found: Inventory,
+    consents: frozenset[Consent],
 ) -> str:
     project, copies = wanted.project, twins(wanted, found)
     unnamed = [obj for obj in found.others if annotation(obj, project_program.DEFAULT_NAME)]
@@ -80,13 +87,14 @@ async def _name(
         obj for obj in unnamed if owners_of(obj) == [name_of(obj)] and not has_devices(found, name_of(obj))
     ]
     namesakes = [obj for obj in alone if name_of(obj) == program.folder_name]
-    own += [obj for obj in namesakes if force or _is_from_same_folder(program, obj)]
+    is_confirmed = Consent.SAME_PROJECT in consents
+    own += [obj for obj in namesakes if is_confirmed or _is_from_same_folder(program, obj)]
     if own:
         return name_of(own[0])
     is_deployed = copies or found.objects_of(project)
     if is_deployed and await migrations.has_unlabeled_program(cluster, program.folder_name):
         return program.folder_name
-    if not force:
+    if Consent.TAKE_OVER not in consents:
         await _check_name_is_free(cluster, project)
     return project
 
@@ -97,7 +105,7 @@ async def _check_name_is_free(cluster: Cluster, name: str) -> None:
     if stored and not (_code(stored) or owners_of(stored)):
         raise UserError(
             f"deployment/{name} exists, and is no Python program; give the project another name with "
-            '"name: NAME" in devices.yaml, or add --force to replace it',
+            f'"name: NAME" in devices.yaml, or add {Consent.TAKE_OVER} to replace it',
             1,
         )
 

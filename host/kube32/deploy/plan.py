@@ -6,6 +6,7 @@ from pathlib import Path
 
 from kube32.console.findings import Finding, Findings, Place
 from kube32.deploy.change import Change
+from kube32.deploy.consents import Consent
 from kube32.deploy.inventory import Inventory
 from kube32.model.devices import home_of, i2c_of
 from kube32.model.objects import Obj, annotation, is_deleting, is_finished, name_of, spec_of
@@ -18,7 +19,7 @@ from kube32.rules.objects import PROGRAM_ANNOTATION, SPEC_ANNOTATION
 
 @dataclass(frozen=True, slots=True)
 class Options:
-    """`prune` deletes what the files no longer list. `force` allows changes to the objects of other projects.
+    """`prune` deletes what the files no longer list. Each of the `consents` lifts one kind of refusal.
 
     With `plugs_parts`, a simulated board gets the parts that its Devices describe. `replace` allows
     the deletion of a bare pod that has the program's name.
@@ -28,7 +29,7 @@ class Options:
     """
 
     prune: bool = False
-    force: bool = False
+    consents: frozenset[Consent] = frozenset()
     plugs_parts: bool = True
     replace: bool = False
     strict: bool = False
@@ -115,7 +116,7 @@ class Plan:
     """The unlisted Deployments that are scaled to zero, because they have host ports."""
     deletes_first: bool = False
     plugs_parts: bool = True
-    force: bool = False
+    consents: frozenset[Consent] = frozenset()
     program: Program | None = None
     changes: list[Change] = field(default_factory=list)
     deleted_others: list[Obj] = field(default_factory=list)
@@ -148,6 +149,11 @@ class Plan:
     def command(self) -> str:
         """The command that has made it."""
         return "rules apply" if self.rules and not self.project else "deploy"
+
+    @property
+    def takes_over(self) -> bool:
+        """Whether the project becomes the only owner of what it lists. Rules by themselves own nothing."""
+        return Consent.TAKE_OVER in self.consents and bool(self.project)
 
     @property
     def main(self) -> Change | None:

@@ -18,6 +18,7 @@ from kube32.deploy import (
     environment,
     guards,
     inventory,
+    mqtt_topics,
     node_releases,
     origins,
     owners,
@@ -28,6 +29,7 @@ from kube32.deploy import (
     service_name,
     workloads,
 )
+from kube32.deploy.consents import Consent
 from kube32.deploy.entity_checks import missing_peers
 from kube32.deploy.fit import board, capacity
 from kube32.deploy.inventory import Inventory
@@ -67,14 +69,14 @@ async def _make(cluster: Cluster, wanted: Wanted, options: Options) -> Plan:
         found,
         node=wanted.node,
         plugs_parts=options.plugs_parts,
-        force=options.force and bool(wanted.project),  # rules by themselves take nothing from a project
+        consents=options.consents,
         program=wanted.program,
         descriptions=wanted.descriptions,
         home=wanted.home,
         renamed_nodes=wanted.renamed_nodes,
     )
     rules = wanted.rules_name = owners.name_for_rules(plan, wanted, wanted.rules) if wanted.rules else ""
-    if wanted.folder and not options.force:
+    if wanted.folder and Consent.SAME_PROJECT not in plan.consents:
         origins.check(plan, wanted.folder)
     await workloads.complete(cluster, plan, wanted)
     if wanted.python_programs:
@@ -84,22 +86,21 @@ async def _make(cluster: Cluster, wanted: Wanted, options: Options) -> Plan:
         plan.findings.extend(python_memory.warnings(wanted))
     await secret_plan.add(cluster, plan, wanted, options)
     await _add_devices(cluster, plan, wanted)
-    owners.check_devices(plan, rules, options)
+    owners.check_devices(plan, rules)
     if wanted.rules:
         plan.rules_file = wanted.rules
         plan.text = wanted.rules_text
         try:
             await _add_rules(cluster, plan, rules, options)
         except UserError:  # another project's rules of this name would be the cause
-            owners.check_rules(plan, rules, wanted.rules, options)
+            owners.check_rules(plan, rules, wanted.rules)
             raise
-        owners.check_rules(plan, rules, wanted.rules, options)
+        owners.check_rules(plan, rules, wanted.rules)
     await layout.add(cluster, plan, wanted)
     await changes.add(cluster, plan, wanted)
     await service_name.warn_of_conflicts(cluster, plan)
     deletions.add(plan, rules, prune=options.prune)
-    owners.check_deletions(plan, rules, options)
-    guards.check_limits(plan)
+    guards.check_limits(plan, plan.descriptions)
     joins = bool(plan.program and await workloads.add_changes(cluster, plan, plan.program, options))
     node_releases.check(cluster, plan)
     await _preview_again(cluster, plan, default_pins.grant(plan, wanted))
@@ -118,11 +119,14 @@ async def _make(cluster: Cluster, wanted: Wanted, options: Options) -> Plan:
     workloads.check_owners(plan, wanted)
     await store.check(cluster, plan)
     await _check_boards(cluster, plan, wanted, options)
+    if Consent.BREAK_DEPENDENTS not in plan.consents:
+        deletions.check_unused(plan, Consent.BREAK_DEPENDENTS)
     deletions.warn(plan)
     warn_of_unknown_devices(plan)
     plan.findings.warn(*restarts.warnings(cluster, plan))
     stored = [*found.others, *(step.after for step in plan.steps), *(change.after for change in plan.changes)]
-    plan.findings.extend(environment.warnings(wanted, stored))
+    environment.check(wanted, stored, plan.findings)
+    await mqtt_topics.check(cluster, plan)
     plan.findings.extend(settings.expiry_warnings(wanted, found.devices))
     return plan
 
@@ -254,7 +258,7 @@ async def _step(cluster: Cluster, plan: Plan, entry: Entry, *, may_wait: bool = 
     """Has the API server validate a Device."""
     device, nodes = entry.device, plan.inventory.nodes
     before, warnings = plan.inventory.devices.get(name_of(device), {}), list[str]()
-    claim(device, before, plan.project, force=plan.force)
+    claim(device, before, plan.project, force=plan.takes_over)
     if not may_wait and nodes is not None and node_of(device) not in ("", *nodes):
         advice = "; to move the project to another node, give --node" * bool(before and plan.project)
         raise UserError(f"node {node_of(device)} not found; the nodes are {', '.join(nodes)}{advice}", 1)
@@ -343,7 +347,7 @@ def compile_rules(plan: Plan, name: str, devices: list[Obj], descriptions: dict[
         default_name=name,
     )
     for obj in (*compiled.numbers, compiled.summary):
-        claim(obj, found.summaries.get(name, {}), plan.project, force=plan.force)
+        claim(obj, found.summaries.get(name, {}), plan.project, force=plan.takes_over)
     label(compiled.pod, project_of(compiled.summary))
     owners.record_file(plan, compiled.summary)
     return compiled

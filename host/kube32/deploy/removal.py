@@ -61,7 +61,7 @@ async def find(cluster: Cluster, written: str, *, force: bool) -> Removal:
             f"{written} is the folder of project {name}; for project {written}, write project/{written}"
         )
     plan = Plan(name, found)
-    deletions.add(plan, "", prune=True)
+    deletions.add(plan, "", prune=True, is_removal=True)
     removal = Removal(name, found, plan.deleted_rules, plan.deleted, plan.deleted_others, plan.released)
     files = files_of(folder) if folder else None
     if (
@@ -75,11 +75,11 @@ async def find(cluster: Cluster, written: str, *, force: bool) -> Removal:
         await _add_manifests(cluster, removal, files.folder)
     if not (removal.rules or removal.devices or removal.others or removal.shared):
         raise lookup.unknown_project(name, found)
-    plan.deleted = removal.devices
+    plan.deleted, plan.deleted_rules = removal.devices, removal.rules
+    if not force:
+        deletions.check_unused(plan, "--force")
     deletions.warn(plan)
     cluster.findings.extend(plan.findings)
-    if not force:
-        owners.check_unused(found, removal.devices, set(removal.rules))
     return removal
 
 

@@ -15,6 +15,7 @@ from kube32.deploy import claims, homing, saved_state, workloads
 from kube32.deploy import files as deploy_files
 from kube32.deploy.actions import Actions
 from kube32.deploy.change import STOPPED, Change
+from kube32.deploy.consents import Consent
 from kube32.deploy.inventory import Inventory
 from kube32.deploy.plan import Plan
 from kube32.deploy.safe_edit import store
@@ -198,7 +199,7 @@ async def _move_of(cluster: Cluster, plan: Plan, change: Change) -> Move | None:
         if not isinstance(error, ApiError) or error.code != HTTPStatus.FORBIDDEN:
             raise UserError(
                 f"the program cannot move with its saved state, because {source} or {change.node} is not "
-                "responding; try again, or wait until the node is NotReady and add --force to move without the state",
+                f"responding; try again, or wait until the node is NotReady and add {Consent.LOSE_VALUES}",
                 1,
             ) from None
         return Move(source)  # the control plane copies the saved state
@@ -262,7 +263,7 @@ async def _update(cluster: Cluster, plan: Plan, change: Change) -> Obj:
         changed = workloads.with_module(current, plan.program)
         if spec_of(current)["template"] == spec_of(change.before)["template"]:
             changed["spec"]["template"] = spec_of(change.manifest)["template"]  # it also has the Secret
-        claim(changed, current, plan.project, force=plan.force)
+        claim(changed, current, plan.project, force=plan.takes_over)
         manifests.avoid_rolling_update(changed, spec_of(change.manifest).get("strategy") == objects.RECREATE)
         try:
             return await cluster.client.update("Deployment", changed)

@@ -3,6 +3,7 @@
 from kube32.client.cluster import Cluster
 from kube32.console.errors import UserError
 from kube32.deploy import placement, workloads
+from kube32.deploy.consents import Consent
 from kube32.deploy.plan import Options, Plan
 from kube32.model.objects import Obj, annotation, name_of
 from kube32.model.projects import owners_of
@@ -74,19 +75,21 @@ async def _add_from_file(
     data = project_secrets.encoded(values)
     before = await cluster.found("Secret", name) or {}
     is_foreign = bool(before) and not (owners_of(before) or annotation(before, project_secrets.REVISION))
-    needs_force = is_foreign and not before.get("data", {}).items() <= data.items()  # a value could be lost
-    if needs_force and not plan.force:
+    would_overwrite = (
+        is_foreign and not before.get("data", {}).items() <= data.items()
+    )  # a value could be lost
+    if would_overwrite and Consent.OVERWRITE_SECRET not in plan.consents:
         if not data.items() <= before.get("data", {}).items():
             raise UserError(
                 f"secret/{name} has other values than {project_secrets.FILE}, and deploy did not create it; "
-                f"add --force to overwrite them, or delete {project_secrets.FILE} and name the Secret in pod.yaml",
+                f"add {Consent.OVERWRITE_SECRET}, or delete {project_secrets.FILE} and name the Secret in pod.yaml",
                 1,
             )
         project_secrets.attach(wanted, before)
         return
-    if needs_force:
+    if would_overwrite:
         plan.findings.warn(
-            f"--force takes over secret/{name}: {project_secrets.FILE} overwrites its values, "
+            f"the project takes over secret/{name}: {project_secrets.FILE} overwrites its values, "
             "and removing the project deletes all its keys"
         )
     change = await workloads.change_for(cluster, plan, project_secrets.manifest(name, data, before), before)

@@ -104,7 +104,7 @@ async def actions_for(cluster: Cluster, plan: Plan, report: Report) -> Actions:
         await page.add_actions(actions)
     removal._add_others(actions, cluster, found, old_others)
     removal._add_shared(actions, cluster, found, plan.project, plan.released)
-    actions.check_losses(force=plan.force)
+    actions.check_losses(plan.consents)
     actions.findings = notes.without_shown(plan, actions.findings)
     actions.add(partial(notes.record, cluster, plan))
     for step in plan.steps:  # last, because the rules must run even if this fails
@@ -117,8 +117,8 @@ async def _transfers(cluster: Cluster, plan: Plan, actions: Actions) -> dict[str
     """Records each value that would be lost, and names each whose transfer an interruption would prevent."""
     found = {}
     for step in plan.steps:
-        if not plan.force:
-            await values.check_unit(cluster, plan.inventory, step)
+        if loss := await values.loss_by_unit(cluster, plan.inventory, step):
+            actions.losses.append(loss)
         if not step.before and (node := _abandoned_node(plan, step)):
             obstacle = f"node {node} is not Ready"
             actions.losses.append(saved_state.loss(f"device/{step.name}", None, "its saved value", obstacle))
@@ -264,6 +264,7 @@ async def _run_rules(cluster: Cluster, plan: Plan, announcement: guards.Announce
         compiled = planning.compile_rules(plan, name, devices, descriptions)
         if problem := unresolved(compiled.rule_set):
             raise UserError(f"rules/{name}: {problem}", 1)
+        guards.check_limits(plan, descriptions)
     except UserError as error:
         await stale_rules.mark(cluster, plan)
         lines = await stale_rules.consequences(

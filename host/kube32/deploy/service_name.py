@@ -9,6 +9,7 @@ from kube32.client.cluster import Cluster
 from kube32.console.errors import UserError
 from kube32.console.findings import Finding, device_warning
 from kube32.contract import NAMES
+from kube32.deploy.deletions import is_users_route
 from kube32.deploy.inventory import _if_allowed
 from kube32.deploy.plan import Plan
 from kube32.formats.text_files import TextError
@@ -133,7 +134,7 @@ async def _yield_to_own_device(cluster: Cluster, plan: Plan, wanted: Wanted, ser
         return
     earlier = await cluster.found("Service", name) or {}
     has_other_owner = bool({*owners_of(earlier)} - {plan.project, name})
-    if spec_of(earlier).get("selector") != {"app": name} or has_other_owner:
+    if spec_of(earlier).get("selector") != {"app": name} or has_other_owner or is_users_route(earlier):
         return
     if earlier in found.others:
         found.others.remove(earlier)

@@ -12,6 +12,8 @@ from kube32.client.devices import RemoteDevice
 from kube32.console.errors import UserError
 from kube32.contract.devices import DESCRIPTIONS
 from kube32.deploy import inventory, saved_state
+from kube32.deploy.actions import Loss
+from kube32.deploy.consents import Consent
 from kube32.deploy.inventory import Inventory
 from kube32.deploy.plan import Step
 from kube32.model.devices import home_of, readings_of
@@ -77,21 +79,21 @@ async def value_of(cluster: Cluster, found: Inventory, device: Obj) -> Value | N
     return Value(device, VALUE_DRIVERS[spec["driver"]], next(reversed(readings.values()), None))
 
 
-async def check_unit(cluster: Cluster, found: Inventory, step: Step) -> None:
-    """Raises UserError if another unit would discard a meter's total, and no new `initial` replaces it."""
+async def loss_by_unit(cluster: Cluster, found: Inventory, step: Step) -> Loss | None:
+    """Returns the loss if another unit would discard a meter's total, and no new `initial` replaces it."""
     specs = spec_of(step.before), spec_of(step.after)
     if any(spec.get("image") or spec.get("driver") != "pulse-meter" for spec in specs):
-        return
+        return None
     before, after = (_METER_DEFAULTS | (spec.get("config") or {}) for spec in specs)
     if before["unit"] == after["unit"] or float(before["initial"]) != float(after["initial"]):
-        return
+        return None
     total = await value_of(cluster, found, step.before)
-    if total and total.reading != float(before["initial"]):
-        raise UserError(
-            f"device/{step.name} would lose {total}, because its unit changes from {before['unit']} to "
-            f"{after['unit']}; set initial to the total in the new unit, or add --force",
-            1,
-        )
+    if not total or total.reading == float(before["initial"]):
+        return None
+    cause = f"its unit changes from {before['unit']} to {after['unit']}"
+    return Loss(
+        f"device/{step.name}", f"lose {total}, because {cause}, and initial is not the total in the new unit"
+    )
 
 
 async def transfer_for(cluster: Cluster, found: Inventory, step: Step) -> Transfer | None:
@@ -115,7 +117,7 @@ async def transfer_for(cluster: Cluster, found: Inventory, step: Step) -> Transf
         if not isinstance(error, ApiError) or error.code != HTTPStatus.FORBIDDEN:
             raise UserError(
                 f"the Device {step.name} cannot move with {value}, because node {node} is not responding; "
-                "try again, or wait until the node is NotReady and add --force to move without the value",
+                f"try again, or wait until the node is NotReady and add {Consent.LOSE_VALUES}",
                 1,
             ) from None
         obstacle = "you may not use nodes/proxy"

@@ -11,6 +11,7 @@ from kube32.console.messages import CLI
 from kube32.contract import NAMES
 from kube32.deploy import deletions, earlier, placement, service_name
 from kube32.deploy.change import Change
+from kube32.deploy.consents import Consent
 from kube32.deploy.plan import Options, Plan
 from kube32.deploy.safe_edit import modules
 from kube32.model.objects import Obj, name_of, node_of, spec_of
@@ -26,7 +27,7 @@ from kube32.project.wanted import Wanted
 
 async def complete(cluster: Cluster, plan: Plan, wanted: Wanted) -> None:
     """Adds to the wanted objects what depends on the cluster: the program's name and earlier options."""
-    await placement.name_program(cluster, wanted, plan.inventory, force=plan.force)
+    await placement.name_program(cluster, wanted, plan.inventory, plan.consents)
     if program := wanted.program:
         if program.flags.node:
             await cluster.check_node(program.flags.node)
@@ -43,7 +44,8 @@ async def complete(cluster: Cluster, plan: Plan, wanted: Wanted) -> None:
                 volumes.keep_versions_apart(program.main, program.script.program, before)
         await service_name.add(cluster, plan, wanted)
         cluster.findings.extend(project_program.settle_memory(program, program.main))
-        plan.findings.extend(program.script.warnings(program, FIRST_ERROR) if program.script else ())
+        if program.script:
+            plan.findings.extend(program.script.warnings(program, FIRST_ERROR, knows_options=True))
 
 
 def with_module(deployment: Obj, program: Program) -> Obj:
@@ -129,7 +131,7 @@ def _check_main(plan: Plan, program: Program, main: Change, options: Options) ->
 
 async def change_for(cluster: Cluster, plan: Plan, manifest: Obj, before: Obj) -> Change:
     """Has the API server validate an object."""
-    claim(manifest, before, plan.project, force=plan.force or has_earlier_name(plan, before))
+    claim(manifest, before, plan.project, force=plan.takes_over or has_earlier_name(plan, before))
     delivery.wrap(manifest, (plan.inventory.nodes or {}).values())
     is_main = plan.program is not None and manifest is plan.program.main
     change = Change(manifest, before, manifest, plan.inventory.pods_of(before), is_main)
@@ -203,9 +205,9 @@ def check_owners(plan: Plan, wanted: Wanted) -> None:
         if others and objects.content_of(change.before) != objects.content_of(change.after):
             subject = objects.short_title(change.manifest)
             raise UserError(
-                f"{subject} belongs to project {others[0]}; rename it, or add --force to take it over", 1
+                f"{subject} belongs to project {others[0]}; rename it, or add {Consent.TAKE_OVER}", 1
             )
-    if plan.force:
+    if plan.takes_over:
         _warn_of_takeovers(plan)
     if not (plan.program and plan.main) or plan.main.before:
         return
@@ -232,6 +234,6 @@ def _warn_of_takeovers(plan: Plan) -> None:
             taken.setdefault(owner, []).append(deletions.title(obj))
     for owner, titles in taken.items():
         plan.findings.warn(
-            f"--force takes {', '.join(titles)} from project {owner}; "
+            f"{Consent.TAKE_OVER} takes {', '.join(titles)} from project {owner}; "
             f"if {owner} still needs its share, deploy it again with the same entries"
         )

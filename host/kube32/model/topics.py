@@ -4,6 +4,7 @@ import re
 from typing import Any
 
 from kube32.contract import NAMES
+from kube32.formats.mqtt_filters import covers, is_filter
 
 _BETWEEN = re.compile(r"[,\s]+")
 _ENTRY = re.compile(r"[^,\t\n\v\f\r]+")
@@ -12,6 +13,11 @@ _ENTRY = re.compile(r"[^,\t\n\v\f\r]+")
 def entries_of(listed: str) -> list[str]:
     """Splits a list of MQTT topics, which may contain spaces, but no comma or control character."""
     return [entry for part in _ENTRY.findall(listed) if (entry := part.strip(" "))]
+
+
+def is_listed(grants: str, topic: str) -> bool:
+    """Whether one of the MQTT filters in an annotation covers a topic or a filter."""
+    return any(is_filter(grant) and covers(grant, topic) for grant in entries_of(grants))
 
 
 def topics_of(annotations: dict[str, Any]) -> list[str]:

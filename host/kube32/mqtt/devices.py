@@ -16,6 +16,7 @@ import orjson
 
 from kube32.contract import text
 from kube32.contract.mqtt import BOUNDS, COMMANDS, WORDS
+from kube32.formats.mqtt_filters import covers
 from kube32.model.devices import invalid_report
 from kube32.model.objects import (
     Obj,
@@ -31,7 +32,6 @@ from kube32.model.objects import (
 )
 from kube32.mqtt import discovery
 from kube32.mqtt.courier import Courier, Reply, json_object
-from kube32.mqtt.filters import covers
 from kube32.mqtt.link import Link
 
 

@@ -14,8 +14,8 @@ from typing import TYPE_CHECKING, Protocol
 
 from kube32.contract import text
 from kube32.contract.mqtt import BOUNDS
+from kube32.formats.mqtt_filters import covers, disjoint
 from kube32.model.objects import Obj
-from kube32.mqtt.filters import covers, disjoint
 from kube32.mqtt.settings import Settings
 
 if TYPE_CHECKING:

@@ -9,6 +9,7 @@ from urllib.parse import quote
 from kube32.client.events import EventRecorder, EventText
 from kube32.contract import ABI, NAMES, text
 from kube32.contract.mqtt import BOUNDS, WORDS
+from kube32.formats.mqtt_filters import covers, is_filter, is_topic, starts_with_wildcard
 from kube32.model.checkpoints import is_held_up
 from kube32.model.objects import (
     Obj,
@@ -24,7 +25,6 @@ from kube32.model.objects import (
 from kube32.model.topics import entries_of
 from kube32.mqtt.courier import Courier
 from kube32.mqtt.devices import first_container
-from kube32.mqtt.filters import covers, is_filter, is_topic, starts_with_wildcard
 from kube32.mqtt.link import Link
 
 PREFIX = WORDS["pod_prefix"]

@@ -57,6 +57,11 @@ def annotate(obj: Obj, key: str, value: str) -> None:
     obj["metadata"]["annotations"] = {**(obj["metadata"].get("annotations") or {}), key: value}
 
 
+def is_applied_by_us(obj: Obj) -> bool:
+    """Whether kube32-cli has applied a stored object. Unlike labels, this record is not copied to other objects."""
+    return any(entry.get("manager") == MANAGER for entry in obj["metadata"].get("managedFields") or ())
+
+
 async def stored(cluster: Cluster, obj: Obj) -> Obj:
     """The cluster's version of a manifest, or {}."""
     try:

@@ -15,8 +15,10 @@ from kube32.project.source import (
     PYTHON_TEMPLATES,
     TEMPLATES,
 )
+from kube32.rules import zone_database
 from kube32.sdk.languages import LANGUAGES
 from kube32.sdk.rendering import C_HELPERS, bindings, project_file
+from kube32.system import time_zone
 
 _NAME = re.compile(r"[a-z]([a-z0-9-]{0,61}[a-z0-9])?")
 # A Device's name is part of its topic and of its pod's name.
@@ -31,6 +33,7 @@ _DRIVER_HEADERS = (
     *("drivers/output_runner.h", "drivers/output_words.h"),
     *("drivers/output_part.h", "drivers/output_text.h", "drivers/pin_levels.h"),
 )
+_ZONE_LINE = re.compile(r"^timezone: .*", re.MULTILINE)
 _SECRETS = "/secrets.yaml\n"
 _NEAREST = {
     (
@@ -112,9 +115,18 @@ def _example(name: str) -> dict[str, str]:
         return files | {".gitignore": f"/build/\n{_SECRETS}"}
     source = paths.ROOT / "examples" / name
     sources = [file for pattern in ("*.yaml", "*.py", "*.html", "README.md") for file in source.glob(pattern)]
-    return {file.name: file.read_text(encoding="utf-8") for file in sources} | {
-        ".gitignore": f"/build/\n{_SECRETS}"
-    }
+    files = {file.name: _with_local_zone(file.read_text(encoding="utf-8")) for file in sources}
+    return files | {".gitignore": f"/build/\n{_SECRETS}"}
+
+
+def _with_local_zone(text: str) -> str:
+    """If the computer's zone is unknown, the line becomes a comment, so that `check` and `deploy` ask for one."""
+    if not _ZONE_LINE.search(text):
+        return text
+    name = time_zone.local_name()
+    if zone_database.zone_named(name):
+        return _ZONE_LINE.sub(f"timezone: {name}", text)
+    return _ZONE_LINE.sub(r"# \g<0>  # uncomment this line, and set your own zone", text)
 
 
 def _write(folder: Path, files: dict[str, str]) -> None:

@@ -19,7 +19,7 @@ _OF_OUTPUTS = ("max-on-s", "initial", "restore")
 def in_python(device: Obj, file: Path) -> list[Finding]:
     """A warning for each setting. `file` is the driver's main file."""
     patterns = (
-        ["max-age-s", "rmt-pin.*", "callbacks-wait", *_patterns(list(_nodes(file)))]
+        ["max-age-s", "rmt-pin.*", "callbacks-wait", "kube32-id", *_patterns(list(_nodes(file)))]
         if spec_of(device).get("config")
         else []
     )

@@ -122,7 +122,7 @@ def test_the_page_follows_its_project(own_cluster):
     assert [device["name"] for device in public.project()["devices"]] == ["lamp"]
     assert (public.command("lamp", on=True)[0], phone.command("lamp", on=True)[0]) == (403, 404)
     renamed = house.write("veranda", {"lamp": switch(4)})
-    assert "deployment/porch-page deleted" in cluster.cli("deploy", renamed, "--force")
+    assert "deployment/porch-page deleted" in cluster.cli("deploy", renamed, "--take-over")
 
     cluster.cli("deploy", heating(house, password="another one"))
     assert phone.wait(cluster).ask("state")[0] == 401

@@ -74,7 +74,7 @@ def test_rules_of_another_file_and_their_numbers_go_only_with_consent(house, tmp
     assert "rules/rules already runs for level, pump" in house.refusal("rules", "apply", porch)
     cli("rules", "apply", rules_file(tmp_path / "well", WELL))
 
-    said = cli("rules", "apply", porch, "--force", code=None)
+    said = cli("rules", "apply", porch, "--take-over", code=None)
     assert "no longer lists device/level" in said and "rules apply --prune" in said
     assert house.readings("level") == {"value": 28}
     assert "device/level deleted with its value 28" in cli("rules", "apply", porch, "--prune")
@@ -102,13 +102,16 @@ def test_deploy_closes_the_host_ports_of_an_unlisted_workload(house):
     manifest = deployment("echo", "shed", ports=ports, securityContext=grant, resources={"limits": limits})
     pod = start(house, manifest)
     folder = house.write("shed", {"fan": switch(6)})
+    assert "stopped" not in house.cluster.cli("deploy", folder)  # deploy has not created it
+    as_deploy = ("apply", "--server-side", "--field-manager=kube32-cli", "-f", "-")
+    house.cluster.kubectl(*as_deploy, stdin=json.dumps(manifest))
     assert "deployment.apps/echo stopped to close its host ports" in house.cluster.cli("deploy", folder)
     assert pod not in house.items(f"{CORE}/pods")
     assert "echo" not in house.cluster.cli("deploy", folder)
 
     manifest["kind"] = "DaemonSet"
     manifest["spec"]["template"]["spec"]["nodeName"] = "control"
-    house.cluster.kubectl("apply", "-f", "-", stdin=json.dumps(manifest))
+    house.cluster.kubectl(*as_deploy, stdin=json.dumps(manifest))
     house.wait(f"{CORE}/pods?labelSelector=app%3Decho", lambda pods: pods["items"])
     assert "no longer lists daemonset/echo, which listens at" in house.refusal("deploy", folder)
 

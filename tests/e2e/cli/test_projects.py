@@ -51,7 +51,7 @@ def test_two_projects_keep_their_unnamed_rules_and_values(house):
 
     before, file = house.snapshot(), f"{attic}/rules.yaml"
     assert "rules/rules unchanged" in cli("deploy", heating)
-    assert "rules/attic unchanged" in cli("deploy", attic, "--force")
+    assert "rules/attic unchanged" in cli("deploy", attic, "--take-over")
     assert "rules/attic unchanged" in cli("rules", "apply", file)
     assert "is valid" in cli("rules", "check", file)
     assert "fan on" in cli("rules", "log", file)
@@ -60,7 +60,7 @@ def test_two_projects_keep_their_unnamed_rules_and_values(house):
     cli("remove", heating, "--yes")
     assert "rules/attic unchanged" in cli("deploy", attic)
     loft = house.write("loft", {"fan": switch(4)}, rules)
-    assert "rules/attic unchanged" in cli("deploy", loft, "--force")
+    assert "rules/attic unchanged" in cli("deploy", loft, "--take-over")
     assert "rules/attic unchanged" in cli("deploy", loft)
     assert house.readings("summer")["on"] and house.is_high("control", 4)
     assert "rules/attic deleted" in cli("rules", "delete", f"{loft}/rules.yaml")
@@ -98,7 +98,7 @@ def test_a_second_project_cannot_take_the_first_apart(house):
     assert cli("remove", "attic", "--yes") == "rules/attic deleted\ndevice/fan deleted\n"
     assert not house.is_high("control", 4) and house.is_high("card", 4) and house.snapshot("heating") == kept
     house.write("attic", {"boiler": switch(4)})
-    cli("deploy", other, "--force")
+    cli("deploy", other, "--take-over")
     assert house.items(DEVICES)["boiler"]["metadata"]["labels"] == {"kube32.io/project": "attic"}
 
 
@@ -193,7 +193,7 @@ def test_another_unit_discards_a_meters_total_only_on_request(house):
     total_becomes("volume_m3", 12)
     house.act("meter", action="reset", total=13)
     assert "unit changes from m3 to kWh" in house.refusal("deploy", with_config(initial=12))
-    cli("deploy", with_config(initial=12), "--force")
+    cli("deploy", with_config(initial=12), "--lose-values")
     total_becomes("energy_kwh", 12)
 
 
@@ -289,9 +289,9 @@ def test_rules_start_elsewhere_when_a_board_stays_dead_after_a_power_cut(own_clu
     house.turns("control", 4, True)
 
     refusal = cluster.cli("deploy", folder, "--node", "control", code=1)
-    assert "device/setpoint would lose its value" in refusal and "add --force" in refusal
+    assert "device/setpoint would lose its value" in refusal and "add --lose-values" in refusal
     assert house.items(DEVICES)["setpoint"]["spec"]["nodeName"] == "card"
-    said = cluster.cli("deploy", folder, "--node", "control", "--force", code=None)
+    said = cluster.cli("deploy", folder, "--node", "control", "--lose-values", code=None)
     assert "device/setpoint will lose its value, because node card is not Ready" in said and "next:" in said
     assert house.readings("setpoint") == {"value": 21}
 

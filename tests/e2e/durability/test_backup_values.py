@@ -238,6 +238,6 @@ def test_a_dead_workers_values_outlast_nightly_backups_and_reach_its_replacement
     said = cluster.cli(*restore, "card", "--node=spare", code=None)
     assert "default/devices/setpoint restored on node spare" in said and "with 2 files" in said
     assert "is not given: default/lamp, default/relay" in said
-    cluster.cli("deploy", folder, "--node", "spare", "--force")
+    cluster.cli("deploy", folder, "--node", "spare", "--lose-values")
     assert_heating(house, is_on=False)
     assert "warning" not in cluster.cli("backup", "create", backup, code=None)

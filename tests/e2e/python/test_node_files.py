@@ -102,8 +102,8 @@ def test_every_name_and_folder_moves_and_a_card_names_those_it_cannot_have(own_c
     (tree,) = run(("tree",))
     assert "stay on node" not in deploy(own_cluster, folder, "control")
     assert run(("tree",)) == [tree]
-    assert "add --force" in own_cluster.cli("deploy", folder, "--node", "card", code=1)
-    said = own_cluster.cli("deploy", folder, "--node", "card", "--force", code=None)
+    assert "add --lose-files" in own_cluster.cli("deploy", folder, "--node", "card", code=1)
+    said = own_cluster.cli("deploy", folder, "--node", "card", "--lose-files", code=None)
     assert """(Notes, 'at 03:31?/"a"\\n\\t', notes) stay on node control""" in said
     assert run(("tree",)) == [{name: tree[name] for name in ("logs", "größe")}]
     volume = own_cluster.get("pvc", "files")["spec"]["volumeName"]

@@ -36,7 +36,7 @@ PROGRAM = """
 
     @kube32.route("/")
     def index(request):
-        return [starts, kube32.env("TOKEN"), %d]
+        return [starts, kube32.env("TOKEN", None), %d]
 
     @kube32.route("/fail")
     def fail(request):
@@ -130,7 +130,8 @@ def test_deploy_lists_all_errors_and_counts_the_variables_that_the_cluster_has(h
     assert "did you mean 'switch'?" in said and "write 12" in said
 
     cli, folder = house.cluster.cli, project(tmp_path / "shed", "node: control")
-    assert "nothing sets the variable 'TOKEN'" in cli("deploy", folder, "--plan", code=None)
+    write(tmp_path / "shed", {"main.py": PROGRAM % 1 + CALL})
+    assert "nothing sets the variable 'TOKEN'" in house.refusal("deploy", folder)
     assert "nothing sets" not in cli("deploy", folder, "--plan", "--env", "TOKEN=a", code=None)
     cli("deploy", write(tmp_path / "shed", {"secrets.yaml": "TOKEN: a"}))
     (tmp_path / "shed/secrets.yaml").unlink()
@@ -239,12 +240,14 @@ def test_a_secret_is_deleted_only_on_purpose(house, tmp_path):
         "create", "secret", "generic", "safe-secrets", "--from-literal=TOKEN=real", "--from-literal=B=b"
     )
     said = house.refusal("deploy", write(tmp_path / "safe", {"secrets.yaml": "TOKEN: mine"}))
-    assert "secret/safe-secrets has other values than secrets.yaml" in said and "add --force" in said
+    assert (
+        "secret/safe-secrets has other values than secrets.yaml" in said and "add --overwrite-secret" in said
+    )
     cli("deploy", write(tmp_path / "safe", {"secrets.yaml": "TOKEN: real"}))
     assert ask(house.cluster, "safe")[1] == "real"
     write(tmp_path / "safe", {"secrets.yaml": "TOKEN: mine"})
     assert "secret/" not in cli("remove", folder, "--plan")
-    assert "--force takes over secret/safe-secrets" in cli("deploy", folder, "--force", code=None)
+    assert "takes over secret/safe-secrets" in cli("deploy", folder, "--overwrite-secret", code=None)
     assert ask(house.cluster, "safe")[1] == "mine"
 
     pods = uids(house)
@@ -294,8 +297,9 @@ def test_the_loss_of_a_shared_device_is_named(house, tmp_path):
     cli("deploy", write(tmp_path / "vent", {"main.py": "import kube32\nair = kube32.Device('air')"}))
     heat = house.write("heat", {"air": {"driver": "flag"}, "out": {"driver": "flag"}})
     assert "warning" not in cli("deploy", heat, code=None)
-    assert "--force takes device/air from project vent" in cli("deploy", heat, "--force", code=None)
-    assert "deployment/vent reads the Device air" in cli("remove", heat, "--plan", code=None)
+    assert "--take-over takes device/air from project vent" in cli("deploy", heat, "--take-over", code=None)
+    assert "deployment/vent of project vent uses it" in house.refusal("remove", heat, "--yes")
+    assert "deployment/vent reads the Device air" in cli("remove", heat, "--plan", "--force", code=None)
     said = cli("deploy", house.write("heat", {"out": {"driver": "flag"}}), "--plan", code=None)
     assert "deployment/vent still uses device/air" in said and "--prune" not in said
     cli("deploy", vent)
@@ -356,9 +360,9 @@ def test_files_that_cannot_move_are_named_and_recoverable(own_cluster, tmp_path)
     assert ask(own_cluster, "notes") == ["x"]
     before = pod_of(own_cluster, "notes")["metadata"]["uid"]
     said = House(own_cluster).refusal("deploy", folder, "--node", "bare")
-    assert "would start on node bare with files missing" in said and "add --force" in said
+    assert "would start on node bare with files missing" in said and "add --lose-files" in said
     assert pod_of(own_cluster, "notes")["metadata"]["uid"] == before
-    said = move("bare", "--force")
+    said = move("bare", "--lose-files")
     assert "(log.txt, my notes) stay on node control, because node bare has no microSD card" in said
     old = re.search(r"kubectl get --raw (\S+)", said)[1]
     new = old.replace("/control/", "/card/")
@@ -455,7 +459,7 @@ def test_state_on_a_computer_that_is_off_is_named(own_cluster, tmp_path):
     laptop.stop(signal.SIGKILL)
     house.wait("/api/v1/nodes/laptop", lambda node: not is_true(node, "Ready"))
     assert "node laptop is not Ready" in cli("deploy", folder, "--node", "control", code=1)
-    said = cli("deploy", folder, "--node", "control", "--force", code=None)
+    said = cli("deploy", folder, "--node", "control", "--lose-values", code=None)
     assert "away moved from laptop to control" in said
     assert ask(own_cluster, "away") == [2, None, 1]
     assert "deployment/away started without its newer saved state on node laptop" in cli("projects")
@@ -524,8 +528,8 @@ def test_values_left_on_a_failed_board_are_recovered(own_cluster, tmp_path):
     house.act("rain", action="set", on=True)
     card.stop(signal.SIGKILL)
     house.wait("/api/v1/nodes/card", lambda node: not is_true(node, "Ready"))
-    assert "to move it anyway, add --force" in deploy("control", "--plan")
-    first = deploy("control", "--force")
+    assert "to accept that, add --lose-values" in deploy("control", "--plan")
+    first = deploy("control", "--lose-values")
     assert ask(own_cluster, "garden") == [34]
     house.act("edited", action="set", value=36)
     start_card()

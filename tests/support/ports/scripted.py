@@ -27,6 +27,8 @@ class ScriptedKube32:
     def __init__(self, name, mac=""):
         self.print = None
         self.mac, self.pods = mac, 0
+        self.drivers = 0
+        """How many of the pods are drivers."""
         self.settings = {"NAME": name}
         self.active = dict(self.settings)
         """The settings of this boot."""
@@ -142,6 +144,7 @@ class ScriptedKube32:
             facts |= {
                 "uptimeMs": int((time.monotonic() - self._started_at) * 1000),
                 "pods": self.pods,
+                "statefulPods": self.pods - self.drivers,
                 "tls": "on",
             }
         waiting = "joining" if "API" in self.active else text.board.no_server()

@@ -59,16 +59,21 @@ def plan_for(name, others):
 
 
 def test_a_fifth_file_cannot_guard_an_output():
-    guards.check_limits(plan_for("a", "abcd"))
+    guards.check_limits(plan_for("a", "abcd"), {})
     with pytest.raises(
         UserError, match=r"fan would have blocks or interlocks in 5 rules files \(a, b, c, d, e\)"
     ):
-        guards.check_limits(plan_for("e", "abcd"))
+        guards.check_limits(plan_for("e", "abcd"), {})
 
 
 def test_guards_that_a_driver_cannot_keep_are_refused(tmp_path):
     names = [f"zone-with-a-long-name-{number}" for number in range(16)]
+    interlock = ", ".join(f"garden.{name}" for name in names)
     blocks = ", ".join(f"block garden.{name}" for name in names)
     project(tmp_path, f"driver.outputs({', '.join(map(repr, names))})(max)", "all.max-on-s: 2")
-    write(tmp_path, {"rules.yaml": f"flags: [wet]\nrules: [{{while: wet, then: [{blocks}]}}]"})
-    assert any("the limit is 512; write block garden.all" in each["message"] for each in findings(tmp_path))
+    rules = f"flags: [wet]\ninterlocks: [[{interlock}]]\nrules: [{{while: wet, then: [{blocks}]}}]"
+    assert findings(write(tmp_path, {"rules.yaml": rules})) == []
+    rotated = ", ".join(f"garden.{name}" for name in reversed(names))
+    rules = rules.replace("interlocks: [", f"interlocks: [[{rotated}], ")
+    write(tmp_path, {"rules.yaml": f"name: {'a' * 36}\n{rules}"})
+    assert any("limit is 1984; write block garden.all" in each["message"] for each in findings(tmp_path))

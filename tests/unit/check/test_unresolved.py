@@ -12,8 +12,8 @@ from kube32 import mqtt, on
 mqtt.publish("a/known", 1)
 on("known")(print)
 for n in input():
-    mqtt.publish("a/{}".format(n), 1)  # note: annotation kube32.io/mqtt-publish
-    mqtt.publish("b/%s" % n, 1)  # note: annotation kube32.io/mqtt-publish
+    mqtt.publish("a/{}".format(n), 1)  # note: the pod gets a/#
+    mqtt.publish("%s/b" % n, 1)  # note: annotation kube32.io/mqtt-publish
     on(n)(print)  # note: list it in the pod's annotation
 """
 DRIVER = """\
@@ -28,8 +28,13 @@ def test_each_computed_topic_is_named_beside_a_literal_one(tmp_path):
     assert_marked(tmp_path / "app", {"main.py": PROGRAM}, "--strict")
 
 
+def test_a_computed_topic_without_any_grant_is_an_error_if_its_line_always_runs(tmp_path):
+    code = "from kube32 import mqtt\nmqtt.publish(input(), 1)  # error: mqtt-publish"
+    assert_marked(tmp_path / "app", {"main.py": code})
+
+
 def test_a_computed_topic_without_any_grant_fails_a_strict_check(tmp_path):
-    code = "from kube32 import mqtt, on\non('a')(print)\nmqtt.publish(input(), 1)  # warning: mqtt-publish"
+    code = "from kube32 import mqtt\nif input():\n    mqtt.publish(input(), 1)  # warning: mqtt-publish"
     assert_marked(tmp_path / "app", {"main.py": code})
     assert run("check", tmp_path / "app", "--strict").exit_code == 1
 

@@ -7,10 +7,12 @@ import pytest
 from kube32.console.errors import UserError
 from kube32.console.findings import Place
 from kube32.deploy import deletions, owners, placement, workloads
+from kube32.deploy.actions import Actions, Loss
 from kube32.deploy.change import Change
+from kube32.deploy.consents import Consent
 from kube32.deploy.fit import capacity
 from kube32.deploy.inventory import Inventory
-from kube32.deploy.plan import Options, Plan, Step
+from kube32.deploy.plan import Plan, Step
 from kube32.model.projects import owners_of
 from kube32.project.ownership import claim
 from kube32.project.wanted import Wanted
@@ -20,6 +22,7 @@ def made(kind, name, projects="", rules="", **spec):
     """Each letter of `projects` is an owner."""
     labels = {"kube32.io/rules": rules} if rules else {}
     metadata = {"name": name, "namespace": "default", "uid": f"{kind}/{name}", "labels": labels}
+    metadata["managedFields"] = [{"manager": "kube32-cli", "operation": "Apply"}]
     if projects:
         labels["kube32.io/project"] = projects[0]
         metadata["annotations"] = {"kube32.io/shared-with": ",".join(projects[1:])}
@@ -43,13 +46,14 @@ def test_only_an_unchanged_object_is_shared(kind, before, changes, force, after)
     stored, manifest = made(kind, "x", before, value=False), made(kind, "x", value=changes)
     claim(manifest, stored, "a", force=force)
     plan = Plan("a", Inventory("default", {}, {}, {}, {}, [stored]))
+    plan.consents = frozenset([Consent.TAKE_OVER] * force)
     if kind == "Device":
         plan.steps.append(Step(manifest, Place(Path("devices.yaml"), 1), stored, manifest, ""))
     else:
         plan.changes.append(Change(manifest, stored, manifest, []))
 
     def check():
-        owners.check_devices(plan, "", Options(force=force))
+        owners.check_devices(plan, "")
         workloads.check_owners(plan, Wanted("a"))
 
     if after:
@@ -90,6 +94,14 @@ def test_what_becomes_of_an_object_that_is_no_longer_listed(stored, rules, plain
         deletions.add(plan, rules, prune=prune)
         fates = ("unlisted", "released", "deleted", "deleted_rules", "deleted_others")
         assert " ".join(fate for fate in fates if getattr(plan, fate)) == expected
+
+
+def test_each_kind_of_loss_needs_its_own_consent():
+    actions = Actions(losses=[Loss("a", "lose its value"), Loss("b", "lose files", Consent.LOSE_FILES)])
+    with pytest.raises(UserError, match=r"^b would lose files; to accept that, add --lose-files$"):
+        actions.check_losses(frozenset(Consent) - {Consent.LOSE_FILES})
+    with pytest.raises(UserError, match=r"^a would lose its value; to accept that, add --lose-values$"):
+        actions.check_losses(frozenset(Consent) - {Consent.LOSE_VALUES})
 
 
 def test_a_deletion_names_the_driver_of_another_project_that_reads_the_device():

@@ -11,7 +11,7 @@ import wasmtime
 from tests.unit.hardware import decision_cases as cases
 
 from kube32.contract import NAMES, paths
-from kube32.contract.outputs import MOST_GUARD_BYTES, MOST_GUARD_FILES, REASONS
+from kube32.contract.outputs import MOST_GUARD_BYTES, MOST_GUARD_FILES, MOST_OWN_GUARD_BYTES, REASONS
 from kube32.sdk.compilers import c_compiler
 
 DRIVERS = paths.FIRMWARE / "modules" / "drivers"
@@ -75,5 +75,7 @@ def test_the_drivers_have_the_values_of_the_contract():
     codes = re.findall(r"^    REASON_(\w+),$", source("output_decision.h"), re.MULTILINE)
     assert [code.lower() for code in codes] == list(REASONS)
     assert f"MOST_GUARD_FILES = {MOST_GUARD_FILES}," in source("output_decision.h")
-    assert f"MOST_GUARD_BYTES = {MOST_GUARD_BYTES}," in source("output_guards.h")
+    assert f"MOST_GUARD_BYTES {MOST_GUARD_BYTES}\n" in source("output_guards.h")
+    assert f": {MOST_OWN_GUARD_BYTES})\n" in source("own_output.h")
+    assert f"MOST_GUARD_BYTES {MOST_OWN_GUARD_BYTES}\n" in source("../python/port/driver.c")
     assert f'"{NAMES.variable_guards}"' in source("output_guards.h")

@@ -6,8 +6,8 @@ import pytest
 from paho.mqtt.client import topic_matches_sub
 
 from kube32.contract.mqtt import BOUNDS
+from kube32.formats.mqtt_filters import covers, disjoint, is_filter, merged
 from kube32.mqtt.discovery import entities_of
-from kube32.mqtt.filters import covers, disjoint, is_filter, merged
 from kube32.mqtt.settings import Settings
 
 

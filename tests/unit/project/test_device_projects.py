@@ -24,6 +24,21 @@ def read(folder, text):
     return [entry.device for entry in device_file.read(folder / "devices.yaml")]
 
 
+@pytest.mark.parametrize("variable", ["America/Denver", ":/usr/share/zoneinfo/America/Denver"])
+@pytest.mark.parametrize("template", ["sprinkler", "garage-door"])
+def test_a_template_gets_the_time_zone_of_the_computer(tmp_path, monkeypatch, template, variable):
+    monkeypatch.setenv("TZ", variable)
+    run("new", tmp_path, "--template", template)
+    assert "\ntimezone: America/Denver\n" in (tmp_path / "rules.yaml").read_text()
+
+
+def test_a_template_asks_for_a_time_zone_if_that_of_the_computer_has_no_name(tmp_path, monkeypatch):
+    monkeypatch.setenv("TZ", "CET-1CEST")
+    run("new", tmp_path, "--template", "sprinkler")
+    done = run("check", tmp_path)
+    assert done.exit_code == 1 and "need a time zone" in done.output
+
+
 @pytest.mark.parametrize("template", DEVICE_TEMPLATES)
 def test_a_template_is_short_documented_and_has_a_power_cut(tmp_path, template):
     assert run("new", tmp_path, "--template", template).exit_code == 0

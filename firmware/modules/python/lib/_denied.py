@@ -14,6 +14,8 @@ _DEVICE_FIELDS = {"gpio": "pins", "adc": "adc", "i2c": "i2c", "uart": "uart", "c
 def error(grant: str, arguments: tuple) -> OSError:
     from _k32 import getenv
 
+    if grant == "ipc" and arguments[0][:5] == "mqtt.":
+        return OSError(1, f"the pod's annotation kube32.io/mqtt-publish does not grant {arguments[0][5:]}")
     what = _RESOURCES.get(grant, grant).format(*arguments)
     pins = arguments[:1] if grant in ("spi", "strip", "edges") else ()
     if all(isinstance(each, int) for each in arguments):  # a call that sets up a bus

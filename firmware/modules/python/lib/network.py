@@ -55,7 +55,8 @@ class WLAN:
         if param == "mac":
             import hashlib
 
-            return b"\x02" + hashlib.sha256(_k32.getenv("DEVICE_NAME") or hostname()).digest()[1:6]
+            seed = _k32.getenv("CONFIG_KUBE32_ID") or _k32.getenv("DEVICE_NAME") or hostname()
+            return b"\x02" + hashlib.sha256(seed).digest()[1:6]
         if param in ("hostname", "dhcp_hostname"):
             return hostname()
         if param:

@@ -7,6 +7,8 @@
 
 #include "port.h"
 
+#define MOST_GUARD_BYTES 1984
+
 #define ROOM_BYTES 0
 #define NOINLINE __attribute__((noinline, unused))
 #define IS_DIMMABLE 1

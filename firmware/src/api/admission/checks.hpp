@@ -69,6 +69,10 @@ inline constexpr std::string_view pod_security_label = "pod-security.kubernetes.
 Failure refuse_unenforced(const Resource &resource, const Value &old, const Value &object);
 // 403 if its Namespace, its ServiceAccount or one of its PVCs forbids the pod.
 Failure check_new_pod(const Cluster &cluster, const Value &pod);
+// 403 if the pod's Namespace allows its capabilities only with the label that the update changes.
+Failure check_relabeled_pod(const Cluster &cluster, const Value &old, const Value &pod);
+// Sets the variable that asks for the identity of the pod's workload, if it has no value.
+void fill_identity(const Cluster &cluster, Value &pod);
 
 // 422 for one of Kube32's own settings that cannot work, unless `old` has it too.
 Failure refuse_mistakes(const Resource &resource, const Value &old, const Value &object);

@@ -2,6 +2,7 @@
 #include "checks.hpp"
 
 #include "kube32/api/formats/protections.hpp"
+#include "kube32/formats/strings.hpp"
 #include "kube32/generated/abi.hpp"
 #include "kube32/generated/messages_protections.hpp"
 #include "kube32/generated/names.hpp"
@@ -10,7 +11,16 @@
 namespace kube32::api {
 namespace {
 
-// The levels baseline and restricted allow none of Kube32's capabilities, and so no host port either.
+// Nodes let such a pod call only Devices and its project's rules, whatever its module is. A page finds those
+// rules by its own name, which could form an outside host's if it had a dot.
+bool is_confined(const Value &pod) {
+    const Value &component = labels_of(pod)[names::label_component];
+    return component == names::component_rules ||
+           (component == names::component_page && !contains(name_of(pod), "."));
+}
+
+// The levels baseline and restricted allow none of Kube32's capabilities, and so no host port either. Only a
+// confined pod may make calls.
 std::string refusal_by_namespace(const Cluster &cluster, const Value &pod) {
     const Value space = cluster.get(Kind::Namespace, namespace_of(pod));
     const Value &level = labels_of(space)[pod_security_label];
@@ -19,7 +29,8 @@ std::string refusal_by_namespace(const Cluster &cluster, const Value &pod) {
     }
     for (const Value &container : all_containers(pod)) {
         for (const Value &capability : container.at("securityContext.capabilities.add")) {
-            if (wasm::grant_for(abi::GrantSource::capabilities, capability.str()) != abi::Grant::none) {
+            const abi::Grant grant = wasm::grant_for(abi::GrantSource::capabilities, capability.str());
+            if (grant != abi::Grant::none && !(grant == abi::Grant::call && is_confined(pod))) {
                 return say(text::protections::pod_security, capability);
             }
         }
@@ -78,6 +89,11 @@ Failure refuse_unenforced(const Resource &resource, const Value &old, const Valu
         }
     }
     return problems.failure(resource, name_of(object));
+}
+
+Failure check_relabeled_pod(const Cluster &cluster, const Value &old, const Value &pod) {
+    const std::string cause = is_confined(old) && !is_confined(pod) ? refusal_by_namespace(cluster, pod) : "";
+    return cause.empty() ? Failure() : forbidden_because(resource_of(Kind::Pod), name_of(pod), cause);
 }
 
 Failure check_new_pod(const Cluster &cluster, const Value &pod) {

@@ -15,6 +15,7 @@ Failure complete_pod(Call &call, Value &pod) {
                                  say(text::answers::account_missing, call.ns, account));
     }
     K32_TRY(check_new_pod(call.cluster, pod));
+    fill_identity(call.cluster, pod);
     pin_module(call.cluster, pod);
     note_min_release(call.cluster, pod);
     return {};
@@ -34,6 +35,7 @@ void keep_restore_annotation(Call &call, const Value &old, Value &pod) {
 }
 
 Failure prepare_pod_update(Call &call, const Value &old, Value &pod) {
+    K32_TRY(check_relabeled_pod(call.cluster, old, pod));
     pin_changed(call.cluster, old, pod);
     if (call.subresource.empty()) {
         note_min_release(call.cluster, pod);

@@ -40,20 +40,40 @@ def check_new_pod(store: Store, pod: Obj) -> None:
         raise forbidden_because(resource_of("Pod"), name_of(pod), cause)
 
 
+def check_relabeled_pod(store: Store, old: Obj, new: Obj) -> None:
+    """Raises ApiFailure 403 if the pod's Namespace allows its capabilities only with the label that it loses."""
+    if _is_confined(old) and not _is_confined(new) and (cause := _by_namespace(store, new)):
+        raise forbidden_because(resource_of("Pod"), name_of(new), cause)
+
+
+def _is_confined(pod: Obj) -> bool:
+    """Nodes let such a pod call only Devices and its project's rules, whatever its module is.
+
+    A page finds those rules by its own name, which could form an outside host's name if it had a dot.
+    """
+    component = labels_of(pod).get(NAMES.label_component)
+    is_page = component == NAMES.component_page and "." not in name_of(pod)
+    return is_page or component == NAMES.component_rules
+
+
 def _stored(store: Store, kind: str, namespace: str, name: str) -> Obj:
     entry = store.get(resource_of(kind).object_key(namespace, name))
     return {} if entry is None else entry.obj
 
 
 def _by_namespace(store: Store, pod: Obj) -> str:
-    """The levels baseline and restricted allow none of Kube32's capabilities, and so no host port either."""
+    """The levels baseline and restricted allow none of Kube32's capabilities, and so no host port either.
+
+    Only a confined pod may make calls.
+    """
     namespace = _stored(store, "Namespace", "", namespace_of(pod))
     if labels_of(namespace).get(POD_SECURITY_LABEL, "") in ("", "privileged"):
         return ""
+    forbidden = [grant for name, grant in ABI.grants.items() if not (name == "call" and _is_confined(pod))]
     for container in containers(pod, init=True):
         capabilities = (container.get("securityContext") or {}).get("capabilities") or {}
         for capability in capabilities.get("add") or ():
-            if any(grant.asked(set(), {capability}) for grant in ABI.grants.values()):
+            if any(grant.asked(set(), {capability}) for grant in forbidden):
                 return text.protections.pod_security(capability=capability)
     return ""
 

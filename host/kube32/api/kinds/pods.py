@@ -6,6 +6,7 @@ from kube32.api.admission import names, volumes
 from kube32.api.admission.annotations import check_annotations
 from kube32.api.admission.containers import check_containers
 from kube32.api.admission.fields import fill
+from kube32.api.admission.identity import fill_identity
 from kube32.api.admission.meta import check_annotation_keys, check_labels
 from kube32.api.admission.modules import (
     changed_images,
@@ -16,7 +17,7 @@ from kube32.api.admission.modules import (
     pin_module,
 )
 from kube32.api.admission.problems import Problems
-from kube32.api.admission.protections import check_new_pod
+from kube32.api.admission.protections import check_new_pod, check_relabeled_pod
 from kube32.api.admission.revisions import modules_of_owner
 from kube32.api.kinds.strategy import Strategy
 from kube32.api.status import forbidden_because
@@ -350,6 +351,7 @@ class PodStrategy(Strategy):
     def complete(self, resource: Resource, obj: Obj) -> None:
         self._check_account(resource, obj)
         check_new_pod(self.store, obj)
+        fill_identity(self.store, obj)
         pin_module(obj, self.modules, modules_of_owner(obj, self.store))
         note_min_release(obj, self.modules)
 
@@ -372,6 +374,7 @@ class PodStrategy(Strategy):
         check_modules(obj, problems)
 
     def prepare_update(self, old: Obj, new: Obj, subresource: str) -> None:
+        check_relabeled_pod(self.store, old, new)
         pin_changed(old, new, self.modules)
         if not subresource:
             note_min_release(new, self.modules)

@@ -38,6 +38,12 @@ pod-security:
   - [200, PATCH, /api/v1/namespaces/NAMESPACE, {metadata: {labels: {pod-security.kubernetes.io/enforce: baseline}}}]
   - [403, TRY, Pod, {container: {securityContext: *sockets}}]
   - [201, TRY, Pod, {container: {securityContext: {capabilities: {add: [NET_BIND_SERVICE]}}}}]
+  - [403, TRY, Pod, {container: &calls {securityContext: {capabilities: {add: [SERVICE_CALL]}}}}]
+  - [201, TRY, Pod, {labels: &rules {app.kubernetes.io/component: rules-engine}, container: *calls}]
+  - [403, TRY, Pod, {labels: *rules, container: {securityContext: *sockets}}]
+  - [403, TRY, Pod, {name: example.com-a, labels: &page {app.kubernetes.io/component: project-page}, container: *calls}]
+  - [201, ADD, Pod, {name: page, labels: *page, container: *calls}]
+  - [403, EDIT, Pod/page, {labels: {app.kubernetes.io/component: null}}]
   - [200, PATCH, /api/v1/namespaces/NAMESPACE, {metadata: {labels: {pod-security.kubernetes.io/enforce: privileged}}}]
   - [201, TRY, Pod, {container: {securityContext: *sockets}}]
 single-pod-claims:

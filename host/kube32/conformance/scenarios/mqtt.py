@@ -121,7 +121,7 @@ async def pod_messages(site: Site) -> None:
     subscribed = {door, *door.split(), "a", "b"}.intersection(status["subscriptions"])
     site.s.expect("subscribed topics", sorted(subscribed), ["a", "b", door])
     for word in ("hall", "lamp"):
-        await site.post("guard", word, "refused")
+        await site.post("guard", word, "refused", status=503)
     await site.post("guard", alarm, "armed")
     await site.sees(client, alarm, "armed")
     site.s.expect("messages on a word of the grant", client.payloads("hall") + client.payloads("lamp"), [])
@@ -192,6 +192,7 @@ async def publish_without_broker(site: Site) -> None:
 
     await becomes("a refusal without a broker", agent.Errors.AGAIN)
     await pod.expect("an ordinary topic", (("k32_publish", "news", "abc"), 3))
+    await pod.expect("a topic without a grant", (("k32_publish", "mqtt.news/a", "abc"), agent.Errors.PERM))
     client = await site.client()
     await site.connect()
     await becomes("the node to take the message", 3)
@@ -297,14 +298,16 @@ async def grants(site: Site) -> None:
         f"{site.base}/lamp/state",
         STATUS,
         "homeassistant/switch/a/config",
-        "$SYS/a",
     ]
-    for pod, refused, last in (
-        ("wide", [*reserved, f"{site.base}/lamp/set", "a/+"], "news"),
-        ("narrow", [*reserved, "home/alarm", "home/a/b/alarm"], f"{site.base}/lamp/set"),
+    # The node refuses what the pod's annotation does not cover, and the control plane drops the reserved topics.
+    for pod, dropped, refused, last in (
+        ("wide", [*reserved, f"{site.base}/lamp/set"], ["$SYS/a", "a/+"], "news"),
+        ("narrow", [*reserved, "$SYS/a"], ["home/alarm", "home/a/b/alarm"], f"{site.base}/lamp/set"),
     ):
-        for topic in refused:
+        for topic in dropped:
             await site.post(pod, topic, "refused")
+        for topic in refused:
+            await site.post(pod, topic, "refused", status=503)
         await site.post(pod, last, pod)
         await site.sees(client, last, pod)
     s.expect(

@@ -11,6 +11,8 @@ from kube32.contract import NAMES
 from kube32.deploy import placement, replacing, workloads
 from kube32.deploy.actions import Actions
 from kube32.deploy.change import Change
+from kube32.deploy.consents import Consent
+from kube32.deploy.deletions import is_users_route
 from kube32.deploy.page import pods
 from kube32.deploy.plan import Plan, Step
 from kube32.model.objects import Obj, annotation, name_of
@@ -40,7 +42,7 @@ async def add(cluster: Cluster, plan: Plan, wanted: Wanted) -> None:
         plan.kept.update(map(operations_objects.short_title, deployed))
         plan.findings.warn(f"the page is not updated, because node {page.node} is not Ready")
         return
-    if not (deployed or plan.force):
+    if not (deployed or plan.takes_over):
         _warn_of_earlier_name(cluster, plan, wanted)
     if settings.history is None:
         page.kept = await pods.kept_series(cluster, plan, objects.deployment_among(deployed))
@@ -71,7 +73,8 @@ def _warn_of_earlier_name(cluster: Cluster, plan: Plan, wanted: Wanted) -> None:
         if objects.deployment_among(plan.inventory.objects_of(twin)):
             cluster.findings.warn(
                 f"project {twin} has the same Devices and keeps its own page. If that is this project's old name, "
-                f'add "name: {twin}" to {DEVICES} to keep the address and history, or rename it with --force'
+                f'add "name: {twin}" to {DEVICES} to keep the address and history, '
+                f"or rename it with {Consent.TAKE_OVER}"
             )
 
 
@@ -98,7 +101,8 @@ def _delete_overtaken_pages(plan: Plan) -> None:
             step.name for step in plan.steps if step.name in names and owner not in owners_of(step.manifest)
         ]
         if lost and is_of_page(obj):
-            plan.deleted_others += [each for each in plan.inventory.objects_of(owner) if is_of_page(each)]
+            parts = filter(is_of_page, plan.inventory.objects_of(owner))
+            plan.deleted_others += [each for each in parts if not is_users_route(each)]
             plan.findings.warn(
                 f"the page of project {owner} is deleted, because it would reach {', '.join(lost)}; "
                 f"if {owner} still needs a page, deploy it again"

@@ -7,8 +7,10 @@ from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 
-from kube32.contract import NAMES, hardware, text
+from kube32.contract import ABI, NAMES, hardware, text
+from kube32.contract.mqtt import WORDS as MQTT
 from kube32.formats.k32s import HeldEvent
+from kube32.formats.mqtt_filters import is_topic
 from kube32.formats.quantity import whole_quantity
 from kube32.kubelet.calls.calls import RunSettings
 from kube32.kubelet.calls.logs import ContainerLog
@@ -31,9 +33,20 @@ from kube32.model.call_rules import interval_ms, rules_of
 from kube32.model.grants import grants_of
 from kube32.model.luggage import Config, SavedLog
 from kube32.model.objects import Obj, annotation, labels_of
+from kube32.model.topics import is_listed
 from kube32.net.service_call import Caller, ServiceCall
 from kube32.wasm import FileTable, HostServices, Instance, LoadedModule, Mount, PodClock
 from kube32.wasm.costs.instance import CountedInstance
+
+
+def _publish(context: PodContext, topic: str, payload: bytes) -> int:
+    """Refuses an MQTT topic without a grant. The control plane checks that too, but after the call has returned."""
+    if topic.startswith(MQTT["pod_prefix"]):
+        name = topic.removeprefix(MQTT["pod_prefix"])
+        grants = annotation(context.pod, NAMES.ann_mqtt_publish) or ""
+        if not (is_topic(name) and is_listed(grants, name)):
+            return ABI.errors["K32_ERR_PERM"]
+    return context.publisher(topic, payload)
 
 
 @dataclass(slots=True)
@@ -126,7 +139,7 @@ class Starter:
             env={},
             channels=node.channels.attach(context.key[0]),
             files=FileTable(node.limits, now_ms=clock.now_ms, on_nearly_full=self._fill_reporter()),
-            publish=context.publisher,
+            publish=partial(_publish, context),
             grants=grants_of(container, pod),
             call_service=self._call_service(),
             blobs=None if node.storage is None else node.storage.blobs,

@@ -10,7 +10,7 @@ from kube32.contract.devices import DRIVERS
 from kube32.formats.quantity import parse as parse_quantity
 from kube32.model.objects import Obj, name_of
 from kube32.project import drivers
-from kube32.project.python import callbacks, programs, topics, wiring
+from kube32.project.python import callbacks, identity, programs, topics, wiring
 from kube32.python.analysis import certainty
 from kube32.python.heap import limits
 from kube32.python.program import Program
@@ -42,6 +42,7 @@ def resolve(device: Obj, folder: Path, errors: Errors) -> tuple[Program, list[Fi
     own_lists = topics.lists_in(device)
     run_program(device, program := programs.read(folder / driver, folder, errors))
     callbacks.add_setting(device, program)
+    identity.request(device, program)
     device["spec"].setdefault("memory", programs.default_memory(program, is_device=True))
     findings = wiring.warnings(device, program.needs) + topics.warnings(device, program.needs, own_lists)
     findings = certainty.graded(findings, program.certain_places, errors)

@@ -15,7 +15,7 @@ from kube32.project import device_file, device_project, drivers, manifests, sock
 from kube32.project import program as project_program
 from kube32.project.files import MANIFEST, files_of
 from kube32.project.modules import Needs, check_name, read_module
-from kube32.project.python import callbacks, devices, programs, streams, topics, volumes, wiring
+from kube32.project.python import callbacks, devices, identity, programs, streams, topics, volumes, wiring
 from kube32.project.source import Project
 from kube32.python import runtime
 from kube32.python.analysis import certainty
@@ -51,6 +51,7 @@ class Script:
         if plan.flags.embed:
             raise UserError("--embed does not apply to Python: all programs share one runtime")
         callbacks.add_setting(plan.main, self.program)
+        identity.request(plan.main, self.program)
         if (pod := manifests.pod_of(plan.main)) is None:
             drivers.run_module(plan.main, plan.name, plan.info.digest, plan.flags)
             devices.run_program(plan.main, self.program)
@@ -79,10 +80,13 @@ class Script:
             self.has_default_memory |= "memory" not in plan.main["spec"]
             plan.main["spec"].setdefault("memory", default)
 
-    def warnings(self, plan: project_program.Program, errors: Errors) -> list[Finding]:
-        """What the code needs and its objects do not grant."""
+    def warnings(
+        self, plan: project_program.Program, errors: Errors, *, knows_options: bool = False
+    ) -> list[Finding]:
+        """What the code needs and its objects do not grant. `knows_options` is as in `topics.warnings`."""
         needs = self.program.needs
-        findings = wiring.warnings(plan.main, needs) + topics.warnings(plan.main, needs, self.own_lists)
+        findings = wiring.warnings(plan.main, needs)
+        findings += topics.warnings(plan.main, needs, self.own_lists, knows_options=knows_options)
         return certainty.graded(findings, self.program.certain_places, errors)
 
 

@@ -7,6 +7,7 @@ from kube32.contract import NAMES
 from kube32.model import topics
 from kube32.model.objects import Obj, spec_of
 from kube32.project import manifests
+from kube32.python.analysis import certainty
 from kube32.python.analysis.needs import Needs
 
 _MQTT = "mqtt."
@@ -14,7 +15,10 @@ _INPUTS = "inputs"
 
 
 def grant(annotations: Obj, needs: Needs) -> None:
-    """Adds the known topics to the pod's annotations."""
+    """Adds the known topics to the pod's annotations. A list of the user's replaces the filters of computed ones."""
+    for key in (NAMES.ann_topics, NAMES.ann_mqtt_publish):
+        if key not in annotations:
+            _add(annotations, key, _filters_for(needs, key))
     _add(annotations, NAMES.ann_topics, needs.topics)
     _add(annotations, NAMES.ann_mqtt_subscribe, _of_mqtt(needs.topics))
     granted = {_MQTT + topic for topic in _listed(annotations, NAMES.ann_mqtt_subscribe)}
@@ -22,6 +26,10 @@ def grant(annotations: Obj, needs: Needs) -> None:
     rest = (entry for entry in _listed(annotations, NAMES.ann_topics) if entry not in granted)
     _add(annotations, NAMES.ann_mqtt_subscribe, _of_mqtt(word for entry in rest for word in entry.split()))
     _add(annotations, NAMES.ann_mqtt_publish, needs.mqtt_topics)
+
+
+def _filters_for(needs: Needs, key: str) -> set[str]:
+    return {entry for call, entry in needs.topic_filters.items() if needs.unknown_topics[call] == key}
 
 
 def _of_mqtt(names: Iterable[str]) -> set[str]:
@@ -47,10 +55,13 @@ def lists_in(obj: Obj) -> frozenset[str]:
     return frozenset(spec_of(obj) if obj["kind"] == "Device" else _annotations_of(obj))
 
 
-def warnings(obj: Obj, needs: Needs, own_lists: frozenset[str]) -> list[Finding]:
+def warnings(
+    obj: Obj, needs: Needs, own_lists: frozenset[str], *, knows_options: bool = False
+) -> list[Finding]:
     """Names each call with a computed topic, unless the user has listed topics, in the manifest or by an option.
 
-    Beside a granted topic it is only a note, because the call may compute that one.
+    Beside a granted topic it is only a note, because the call may compute that one. Without any, the call cannot
+    work, which is certain for a subscription only if the caller `knows_options` of earlier deployments.
     """
     if obj["kind"] == "Device":
         calls = [] if _INPUTS in own_lists else needs.unknown_topics
@@ -60,9 +71,19 @@ def warnings(obj: Obj, needs: Needs, own_lists: frozenset[str]) -> list[Finding]
         ]
     known = {NAMES.ann_topics: needs.topics, NAMES.ann_mqtt_publish: needs.mqtt_topics}
     found = []
-    for (place, _), key in needs.unknown_topics.items():
+    for (place, text), key in needs.unknown_topics.items():
         granted = _listed(_annotations_of(obj), key)
-        if key not in own_lists and known[key].issuperset(granted):
-            message = f"this topic is not a literal, so list it in the pod's annotation {key}"
-            found.append(place.note(message) if granted else place.warning(message))
+        if key in own_lists or not (known[key] | _filters_for(needs, key)).issuperset(granted):
+            continue
+        message = f"this topic is not a literal, so list it in the pod's annotation {key}"
+        if (entry := needs.topic_filters.get((place, text))) in granted:
+            message = (
+                f"this topic is computed, so the pod gets {entry}; list any other in its annotation {key}"
+            )
+        if granted:
+            found.append(place.note(message))
+        elif knows_options or key == NAMES.ann_mqtt_publish:
+            found.append(certainty.failure(place, message))
+        else:
+            found.append(place.warning(message))
     return found

@@ -12,7 +12,7 @@ from pathlib import Path
 from kube32.console.errors import UserError
 from kube32.console.findings import FIRST_ERROR, Errors, Finding, Place
 from kube32.contract import NAMES
-from kube32.python.analysis import clients, failing, socket_calls, streams, urls, uses
+from kube32.python.analysis import clients, failing, socket_calls, streams, topic_filters, urls, uses
 from kube32.python.analysis import hardware as analysis_hardware
 from kube32.python.analysis import opens as analysis_opens
 from kube32.python.analysis import pwm as analysis_pwm
@@ -36,6 +36,7 @@ _GRANTS = {
     "urequests": "call",
 }
 _MQTT = "mqtt."
+_MQTT_CALLS = ("kube32.mqtt.publish", "kube32.mqtt.subscribe")
 _CLIENTS = uses.CLIENTS
 _SUBSCRIBERS = ("kube32.on", "kube32.mqtt.subscribe", "<on_reading>")
 
@@ -74,6 +75,10 @@ class Needs:
     """All that live code may open. Only those in `paths` get a PVC without a setting."""
     unknown_topics: dict[tuple[Place, str], str] = field(default_factory=dict)
     """The place and the text of each call whose topic is no constant, with the annotation that must list it."""
+    topic_filters: dict[tuple[Place, str], str] = field(default_factory=dict)
+    """For each of those calls whose MQTT topic has constant parts, the entry of that annotation which covers it."""
+    published: dict[str, Place] = field(default_factory=dict)
+    """The MQTT topics and filters on which live code publishes, each with its first call."""
     unknown_devices: list[tuple[Place, str]] = field(default_factory=list)
     """The place and the text of each call of Device whose name is no constant."""
     requests: list[urls.Request] = field(default_factory=list)
@@ -130,6 +135,8 @@ def needs_of(
         with errors.tolerated():
             if not (settings.has_own_broker and name.startswith(_CLIENTS)):
                 _note(needs, name, call)
+                if call.is_live and _as_mqtt(name) in _MQTT_CALLS:
+                    _note_mqtt(needs, _as_mqtt(name), call, assignments_in(call.file))
             if name == "kube32.stream" and call.is_live:
                 _add_streams(needs, streams.declared_by(call, flow))
             if name in ("builtins.open", "io.open") and _names_its_path(call, parameters_in(call.file)):
@@ -187,9 +194,26 @@ def _topics(needs: Needs, call: Call, values: Values, annotation: str, prefix: s
     return {prefix + text for text in _texts(values)}
 
 
+def _as_mqtt(name: str) -> str:
+    """A method of umqtt's client counts as the function of kube32.mqtt."""
+    return name.replace(_CLIENTS[0], "kube32.mqtt").replace(_CLIENTS[1], "kube32.mqtt")
+
+
+def _note_mqtt(needs: Needs, name: str, call: Call, assigned: dict[str, ast.expr | None]) -> None:
+    """Call it after `_note`."""
+    publishes = name == "kube32.mqtt.publish"
+    topics = _texts(call.get(0, "topic"))
+    key = (call.place, call.text)
+    if key in needs.unknown_topics and (found := topic_filters.filter_of(call, assigned)):
+        needs.topic_filters[key] = found if publishes else _MQTT + found
+        topics.add(found)
+    for topic in sorted(topics) if publishes and call.is_possible else ():
+        needs.published.setdefault(topic, call.place)
+
+
 def _note(needs: Needs, name: str, call: Call) -> None:
     topic = call.get(0, "topic") or call.get(0, "topic_filter")
-    match name.replace(_CLIENTS[0], "kube32.mqtt").replace(_CLIENTS[1], "kube32.mqtt"):
+    match _as_mqtt(name):
         case "kube32.on":
             needs.topics |= _topics(needs, call, topic, NAMES.ann_topics)
         case "kube32.mqtt.subscribe":

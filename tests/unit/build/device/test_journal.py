@@ -107,7 +107,9 @@ def test_a_journal_goes_from_one_board_into_another(
     assert (ended.code, "the board's journal is newer" in ended.err) == (2, True)
     assert other.flash[JOURNAL] == NEW
     other.mode = Mode.ROM
-    assert run("journal", "push", file, "--port", ports[1], "--force").code == 0
+    assert run("journal", "push", file, "--port", ports[1], "--force").code == 2
+    other.mode = Mode.ROM
+    assert run("journal", "push", file, "--port", ports[1], "--overwrite-newer").code == 0
     assert other.flash[JOURNAL] == OLD
 
 

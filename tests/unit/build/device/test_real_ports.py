@@ -173,6 +173,13 @@ def test_a_board_that_runs_pods_is_reset_only_with_force(desk, tmp_path, command
     assert board.downloads == 1
 
 
+def test_a_board_that_runs_only_drivers_is_flashed_without_force(desk):
+    board = ready(desk, "tiny", OWN_USB, PLANE, pods=2)
+    board.kube32.drivers = 2
+    assert desk.types("flash", "devkit", "--from", desk.image).code == 0
+    assert board.downloads == 1
+
+
 def test_erase_also_discards_the_pods(desk):
     board = ready(desk, "tiny", OWN_USB, PLANE, pods=1)
     assert desk.types("flash", "devkit", "--from", desk.image, "--erase").code == 0

@@ -8,7 +8,10 @@ if False:  # for editors
 
 
 def publish(topic: str, value: object = b"") -> bool:
-    """As kube32.publish. It also returns False while the cluster is not connected to a broker."""
+    """As kube32.publish. It also returns False while the cluster is not connected to a broker.
+
+    It raises OSError for a topic that the pod is not granted.
+    """
     return _publish("mqtt." + topic, value)
 
 

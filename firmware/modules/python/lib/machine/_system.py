@@ -31,10 +31,12 @@ def freq(hz: int = 240000000) -> int:
 
 
 def unique_id() -> bytes:
-    """Six bytes that follow from the name of the Device or the pod."""
+    """Six bytes that identify the program or the Device in its cluster. Replicas have different ones."""
     import hashlib
 
-    return hashlib.sha256(_k32.getenv("DEVICE_NAME") or _k32.getenv("HOSTNAME", "")).digest()[:6]
+    # The variable stays empty on control planes of 0.9.0.
+    seed = _k32.getenv("CONFIG_KUBE32_ID") or _k32.getenv("DEVICE_NAME") or _k32.getenv("HOSTNAME", "")
+    return hashlib.sha256(seed).digest()[:6]
 
 
 def __getattr__(name: str) -> object:

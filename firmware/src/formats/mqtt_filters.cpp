@@ -1,7 +1,9 @@
-#include "kube32/mqtt/filters.hpp"
+#include "kube32/formats/mqtt_filters.hpp"
 
 #include "kube32/formats/strings.hpp"
 #include "kube32/formats/utf8.hpp"
+
+#include <algorithm>
 
 namespace kube32::mqtt {
 
@@ -75,6 +77,17 @@ bool covers(std::string_view filter, std::string_view other) {
         if (theirs == "#" || (mine != "+" && mine != theirs)) {
             break;
         }
+    }
+    return false;
+}
+
+bool is_listed(std::string_view grants, std::string_view topic) {
+    while (!grants.empty()) {
+        const std::string_view entry = grants.substr(0, grants.find_first_of(",\t\n\v\f\r"));
+        if (is_filter(stripped(entry)) && covers(stripped(entry), topic)) {
+            return is_topic(topic);
+        }
+        grants.remove_prefix(std::min(entry.size() + 1, grants.size()));
     }
     return false;
 }

@@ -1,5 +1,5 @@
-// Topic names and filters (MQTT 3.1.1, section 4.7), as in mqtt/filters.py. A name is a filter without
-// wildcards.
+// Topic names and filters (MQTT 3.1.1, section 4.7), as in formats/mqtt_filters.py. A name is a filter
+// without wildcards.
 #pragma once
 
 #include <optional>
@@ -14,6 +14,8 @@ bool is_topic(std::string_view text);
 bool starts_with_wildcard(std::string_view filter);
 // Whether `filter` matches every topic that `other` matches.
 bool covers(std::string_view filter, std::string_view other);
+// Whether one of the filters in `grants` covers a valid topic. Commas or control characters separate them.
+bool is_listed(std::string_view grants, std::string_view topic);
 // A filter that covers both, if some topic matches both.
 std::optional<std::string> merged(std::string_view one, std::string_view other);
 
