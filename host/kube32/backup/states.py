@@ -56,7 +56,7 @@ def missing(backup: Backup, kept: tuple[StateRecord, ...] = ()) -> list[str]:
         for device in backup.of_kind("Device").values()
         if (node_of(device) or status_of(device).get("nodeName")) in lacking
         and spec_of(device).get("driver") in VALUE_DRIVERS
-        and not any(record.workload.uid == uid_of(device) for record in kept)
+        and Workload(f"{namespace_of(device)}/devices/{name_of(device)}") not in {r.workload for r in kept}
     ]
 
 

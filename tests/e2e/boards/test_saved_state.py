@@ -67,10 +67,11 @@ def test_state_belongs_to_the_workload(site):
     probe.create(cluster, probe.deployment("app", "edge"))
     cluster.kubectl("rollout", "status", "deployment/app", PATIENCE)
     third = only_pod(cluster, "app")
-    assert tell(cluster, third, LOAD).result == NOENT, "a new workload of the same name starts empty"
-    assert tell(cluster, third, INCREMENT)[:2] == (0, 1)
+    assert tell(cluster, third, LOAD)[:2] == (4, 3), "a recreated workload keeps the value"
     cluster.until("both are listed", lambda: len(listed(cluster, "edge")) == 2)
-    cluster.kubectl("delete", "deployment/app")
+    cluster.kubectl(
+        "delete", "--raw", "/api/v1/nodes/edge/proxy/savedStates?workload=default/deployments/app"
+    )
     cluster.until("the state is not listed", lambda: listed(cluster, "edge") == ["default/pods/other/0"])
 
 

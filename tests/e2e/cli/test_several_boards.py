@@ -40,5 +40,9 @@ def test_boards_are_added_and_start_and_end_with_their_cluster(home):
     said = home.sim("start")
     assert "with 2 nodes." in said and "Started node porch (simulated devkit)." in said
     home.type("kube32-cli", "board", "porch", "set", "air", "temperature_c=30")
+    home.sim("stop", "porch")
+    home.sim("start", "porch")
+    hardware = json.loads(home.type("kubectl", "get", "--raw", "/api/v1/nodes/porch/proxy/hardware"))
+    assert list(hardware["parts"]) == ["sht4x"]
     home.sim("rm", "bed")
     assert "There is no cluster" in home.sim("ls")

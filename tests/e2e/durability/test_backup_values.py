@@ -137,9 +137,9 @@ def test_a_workers_total_outlasts_the_restore_of_a_backup_that_lacks_its_meter(
         cluster.cli("backup", "restore", str(tmp_path / name), *target, *board)
         start()
 
-    def has_state():
-        status, _, body = cluster.http("GET", "/api/v1/nodes/card/proxy/savedStates")
-        return b"devices/meter" in body if status == 200 else None
+    def has_meter(endpoint):
+        status, _, body = cluster.http("GET", f"/api/v1/nodes/card/proxy/{endpoint}")
+        return b"meter" in body if status == 200 else None
 
     start()
     house.add_board("card")
@@ -147,10 +147,10 @@ def test_a_workers_total_outlasts_the_restore_of_a_backup_that_lacks_its_meter(
     house.create("meter", driver="pulse-meter", pins={"pin": 7})
     house.readings("meter")
     house.act("meter", action="reset", total=777)
-    assert has_state()
+    assert has_meter("savedStates") and has_meter("pods")
     cluster.cli("backup", "create", str(tmp_path / "right"))
     restore("older")
-    cluster.until("the worker finds the meter deleted", lambda: has_state() is False)
+    cluster.until("the worker finds the meter deleted", lambda: has_meter("pods") is False)
     restore("right")
     assert house.readings("meter")["energy_kwh"] == 777
 

@@ -7,7 +7,7 @@ from kube32.conformance.scenario import scenario
 from kube32.conformance.scenarios.placement import _create
 from kube32.conformance.scenarios.recovery import _waiting
 from kube32.conformance.scripted_kubelet import ScriptedKubelet, with_kubelets
-from kube32.conformance.session import Session
+from kube32.conformance.session import Session, manifest
 from kube32.contract import NAMES
 from kube32.model import state_records
 from kube32.model.objects import annotation, is_deleting, name_of, node_of, uid_of
@@ -134,6 +134,95 @@ async def scheduled_rollout(s: Session, a: ScriptedKubelet, b: ScriptedKubelet) 
     await s.call("DELETE", f"{s.path('Pod', name_of(old))}?gracePeriodSeconds=0")
     await stand_ins.active_pods(s, "app", 1, lambda found: node_of(found[0]) == b.name)
     s.expect("the new pod's state", _take_writes(b), [(1, b"last")])
+
+
+@with_kubelets("a", "b")
+async def moved_deployment_waits(s: Session, a: ScriptedKubelet, b: ScriptedKubelet) -> None:
+    """A Deployment that a user moves away from a node that is down gets no pod until that node is back."""
+    workload = Workload(f"{s.namespace}/deployments/app", "deleted")
+    await _store(s, a, workload, 0, b"only")
+    b.replies["savedStates"] = (200, b"")
+    await _set_ready(s, a.name, "False")
+    await _deploy(s, "app", b.name)
+    await pods.observe_event(s, "app", "FailedScheduling")
+    s.expect("pods meanwhile", await s.items("Pod"), [])
+    await _set_ready(s, a.name, "True")
+    await stand_ins.active_pods(s, "app", 1)
+    (write, *_) = (one.body for one in b.requests("savedStates") if one.method == "PUT")
+    s.expect("the copy keeps the uid that saved it", write.partition(b" ")[2], b"deleted 1\nonly")
+
+
+@with_kubelets("a", "b")
+async def moved_device_waits(s: Session, a: ScriptedKubelet, b: ScriptedKubelet) -> None:
+    """A Device does not start without its value, unless an annotation gives that up."""
+    await _store(s, a, Workload(f"{s.namespace}/devices/meter", "deleted"), 0, b"only")
+    await _set_ready(s, a.name, "False")
+    await s.create("Device", "meter", spec={"driver": "number", "nodeName": b.name})
+    pod = await s.wait("Pod", "meter-driver", "to exist", uid_of)
+    await s.patch(
+        "Pod", "meter-driver", spec={"tolerations": pod["spec"]["tolerations"] + stand_ins.tolerations(s)}
+    )
+    advice = f"{NAMES.ann_newer_state_on}={a.name}"
+    await s.wait(
+        "Device", "meter", "to name the remedy", lambda device: advice in device["status"]["message"]
+    )
+    s.expect("node meanwhile", node_of(await s.get("Pod", "meter-driver")), "")
+    await s.patch("Device", "meter", metadata={"annotations": {NAMES.ann_newer_state_on: a.name}})
+    pod = await s.wait("Pod", "meter-driver", "to be bound", node_of)
+    s.expect("the node with newer state", annotation(pod, NAMES.ann_newer_state_on), a.name)
+
+
+_FILES = [{"name": "files", "persistentVolumeClaim": {"claimName": "files"}}]
+
+
+async def _create_claim(s: Session, node: str) -> None:
+    spec = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Ki"}}}
+    s.undo_with("PATCH", s.path("PersistentVolumeClaim", "files"), {"metadata": {"finalizers": None}})
+    await s.create(
+        "PersistentVolumeClaim", "files", metadata={"annotations": {NAMES.ann_selected_node: node}}, spec=spec
+    )
+
+
+@scenario("PersistentVolumeClaim", disruptive=True)
+async def files_on_another_node(s: Session) -> None:
+    """A pod that names its node does not start without the files of its PVC, unless the PVC allows that."""
+    holder, other = await stand_ins.stand_ins(s, "a", "b")
+    await _create_claim(s, holder.name)
+    path = s.path("Pod") + "?dryRun=All"
+
+    def pod_on(node: str) -> Any:
+        return manifest("Pod", "pod", spec=stand_ins.template("pod", nodeName=node, volumes=_FILES)["spec"])
+
+    await s.compare("on another node", 403, "POST", path, pod_on(other.name))
+    s.expect("on the PVC's node", (await s.send("POST", path, pod_on(holder.name))).code, 201)
+    allowed = {"annotations": {NAMES.ann_without_files_on: other.name}}
+    await s.patch("PersistentVolumeClaim", "files", metadata=allowed)
+    s.expect("on a node that the PVC names", (await s.send("POST", path, pod_on(other.name))).code, 201)
+
+
+@scenario("Deployment", "PersistentVolumeClaim", disruptive=True)
+async def stays_with_a_stopping_worker(s: Session) -> None:
+    """A pod that cannot migrate is not evicted from a stopping worker if its replacement could run only there."""
+    node, _ = await stand_ins.stand_ins(s, "a", "b")
+    await _create_claim(s, node.name)
+    await s.patch("Node", node.name, metadata={"annotations": {NAMES.ann_left: "true"}})
+    for app, code, options in (
+        ("files", 409, {"volumes": _FILES}),
+        ("selected", 409, {"nodeSelector": {"kubernetes.io/hostname": node.name}}),
+        ("free", 201, {"nodeSelector": {"conformance": s.namespace}}),
+    ):
+        template = stand_ins.template(app, **options)
+        template["metadata"]["annotations"] = {NAMES.ann_migration: "Never"}
+        s.delete_afterwards("Deployment", app)
+        await s.create(
+            "Deployment", app, spec={"selector": {"matchLabels": {"app": app}}, "template": template}
+        )
+        (name,) = map(name_of, await stand_ins.active_pods(s, app, 1))
+        request = {"metadata": {"name": name}}
+        await s.call("POST", s.path("Pod", name, "binding"), request | {"target": {"name": node.name}})
+        await stand_ins.set_ready(s, name)
+        response = await s.send("POST", s.path("Pod", name, "eviction") + "?dryRun=All", request)
+        s.expect(f"eviction of {app}", response.code, code)
 
 
 @scenario("Deployment", disruptive=True)

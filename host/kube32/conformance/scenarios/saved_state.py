@@ -1,9 +1,9 @@
 """k32_state_save and k32_state_load: the value belongs to the workload, not to a pod or a node."""
 
 import struct
-import time
 from contextlib import suppress
 from dataclasses import replace
+from functools import partial
 
 from kube32.client import saved_states
 from kube32.client.api import ApiError
@@ -13,7 +13,7 @@ from kube32.conformance.helpers import migrate
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import Session
 from kube32.contract import ABI, KUBELET, NAMES
-from kube32.model.objects import is_deleting, is_true, name_of
+from kube32.model.objects import is_deleting, is_true, name_of, node_of
 from kube32.model.state_records import StateRecord
 from kube32.model.workloads import Workload
 
@@ -54,7 +54,11 @@ async def belongs_to_the_workload(s: Session) -> None:
     await s.delete("Deployment", "first")
     await s.gone("Pod", pod)
     pod = await _deploy(s, "first", s.nodes[0])
-    s.expect("state of a new workload of the same name", await _state(s, pod), _NO_STATE)
+    s.expect("state of the recreated workload", await _state(s, pod), (4, 1))
+    await saved_states.delete(s.side.client, s.nodes[0], Workload(f"{s.namespace}/deployments/first"))
+    s.expect("state after it was deleted on the node", await _state(s, pod), _NO_STATE)
+    path = s.path("Node", s.nodes[0], "proxy") + KUBELET["savedStates"].path()
+    await s.compare("a deletion without a workload", 400, "DELETE", path)
 
 
 @scenario("Deployment", on_node=True, pods=2)
@@ -70,20 +74,73 @@ async def saved_at_a_stop(s: Session) -> None:
     s.expect("state in the next pod", await _state(s, await _pod_of(s, "last", pod)), (4, 1))
 
 
+@scenario("Deployment", on_node=True, pods=2)
+async def saved_at_the_write_limit(s: Session) -> None:
+    """The node accepts the save of k32_stop, although it has just refused another."""
+    options = {"affinity": pods.on_nodes(s.nodes[0]), "terminationGracePeriodSeconds": 30}
+    await pods.run_deployment(s, "busy", 1, module="saver", **options)
+    pod, count = await _pod_of(s, "busy"), 0
+    while (await _state(s, pod, "POST"))[1] > count:
+        count += 1
+    await _state(s, pod, "DELETE")
+    await s.delete("Pod", pod)
+    await s.gone("Pod", pod)
+    s.expect("saves of k32_stop", (await _state(s, await _pod_of(s, "busy", pod)))[1] - count, 1)
+
+
+@scenario("Device", nodes=2, pods=1)
+async def follows_a_device(s: Session) -> None:
+    """A number keeps its value when its nodeName is edited, and when it is recreated on another node."""
+    proxy = s.path("Pod", "level-driver", "proxy/")
+
+    async def value_on(node: str) -> object:
+        await s.wait(
+            "Pod",
+            "level-driver",
+            f"to run on {node}",
+            lambda pod: node_of(pod) == node and is_true(pod, "Ready"),
+        )
+        report = await s.until(
+            "a reading", partial(s.send, "GET", proxy), lambda response: response.code == 200
+        )
+        return report.body["readings"]["value"]
+
+    first, second = s.nodes[:2]
+    await s.create("Device", "level", spec={"driver": "number", "nodeName": first})
+    s.expect("initial value", await value_on(first), 0)
+    await s.call("POST", proxy, {"action": "set", "value": 9})
+    await s.patch("Device", "level", spec={"nodeName": second})
+    s.expect("value after the edit", await value_on(second), 9)
+    await s.call("POST", proxy, {"action": "set", "value": 40})
+    await s.delete("Device", "level")
+    await s.gone("Pod", "level-driver")
+    await s.create("Device", "level", spec={"driver": "number", "nodeName": first})
+    s.expect("value of the recreated Device", await value_on(first), 40)
+
+
+@scenario("Device", on_node=True, pods=1)
+async def of_a_recreated_device_has_no_levels(s: Session) -> None:
+    """A user's driver appends the levels of `restore` to its value. Here they follow that of a number."""
+    value, levels = struct.pack("<i", 7000), b"\0outKEY1\1\0out\1"
+    record = StateRecord(Workload(f"{s.namespace}/devices/level", "deleted"), 0, value + levels)
+    await saved_states.write(s.side.client, s.nodes[0], record)
+    await s.create("Device", "level", spec={"driver": "number", "nodeName": s.nodes[0]})
+    read = partial(s.send, "GET", s.path("Pod", "level-driver", "proxy/"))
+    report = await s.until("a reading", read, lambda response: response.code == 200)
+    s.expect("readings", report.body["readings"], {"value": 7})
+
+
 @scenario(on_node=True, pods=1)
 async def outlasts_a_bare_pod(s: Session) -> None:
     """A pod without an owner is redeployed by deleting it and creating it again."""
     await pods.run_pod(s, "bare", module="saver")
     s.expect("state after a save", await _state(s, "bare", "POST"), (4, 1))
-    began = time.monotonic()
     await s.delete("Pod", "bare")
     for name in ("first", "second"):  # the node looks for unused state whenever a pod has left
         await pods.run_pod(s, name, module="saver")
         await s.delete("Pod", name)
     await pods.run_pod(s, "bare", module="saver")
-    state = await _state(s, "bare")
-    if 1000 * (time.monotonic() - began) < s.side.limits.state_collect_ms:  # after that it may be gone
-        s.expect("state of the new pod", state, (4, 1))
+    s.expect("state of the new pod", await _state(s, "bare"), (4, 1))
 
 
 @scenario("Deployment", on_node=True, pods=1)
@@ -107,7 +164,7 @@ async def read_and_replaced_through_the_node(s: Session) -> None:
 
 @scenario("Deployment", on_node=True, pods=1, disruptive=True)
 async def of_deleted_workloads_gives_way(s: Session) -> None:
-    """A node keeps it without listing it, but only until another workload needs the capacity."""
+    """A node keeps it, but only until another workload needs the capacity."""
     node, prefix = s.nodes[0], f"{s.namespace}/deployments/"
 
     async def listed() -> list[str]:
@@ -122,8 +179,9 @@ async def of_deleted_workloads_gives_way(s: Session) -> None:
             record = StateRecord(Workload(f"{prefix}gone-{number}", "uid"), 0, b"1")
             await saved_states.write(s.side.client, node, record)
     await s.delete("Deployment", "deleted")
-    await s.until("the node to stop listing the state", listed, lambda names: not names)
-    s.expect("state of a new workload", await _state(s, await _deploy(s, "new", node), "POST"), (4, 1))
+    save = partial(_state, s, await _deploy(s, "new", node), "POST")
+    saved = await s.until("the node to notice the deleted workloads", save, lambda state: state[0] > 0)
+    s.expect("state of a new workload", saved, (4, 1))
 
 
 @scenario("Deployment", nodes=2, pods=1)
