@@ -54,6 +54,7 @@ def start(request, tmp_path):
     yield partial(nodes.Driver, desk.cluster, place, kind)
     desk.send("DELETE", DEVICES)
     desk.wait(f"{CORE}/pods", lambda pods: not pods["items"])
+    desk.forget_values()
 
 
 def is_healthy(device):

@@ -86,8 +86,9 @@ async def _add_claim(
     elif not is_bound and holder == destination_of(change.before):  # a move there is abandoned
         actions.add(partial(_bind, cluster, claim, change.node))
         is_bound = True
-    if not is_bound and annotation(claim, NAMES.ann_without_files_on) != change.node:
-        actions.add(partial(_annotate, cluster, claim, {NAMES.ann_without_files_on: change.node}))
+    apart = None if is_bound else change.node
+    if annotation(claim, NAMES.ann_without_files_on) != apart:
+        actions.add(partial(_annotate, cluster, claim, NAMES.ann_without_files_on, apart))
 
 
 async def _adds_nothing(found: Inventory, away: NodeFolder, home: NodeFolder) -> bool:
@@ -242,9 +243,9 @@ async def _copy(claim: Obj, old: NodeFolder, new: NodeFolder) -> None:
 
 
 async def _bind(cluster: Cluster, claim: Obj, node: str) -> None:
-    await _annotate(cluster, claim, {NAMES.ann_selected_node: node, NAMES.ann_without_files_on: None})
+    await _annotate(cluster, claim, NAMES.ann_selected_node, node)
 
 
-async def _annotate(cluster: Cluster, claim: Obj, annotations: Obj) -> None:
-    patch = {"metadata": {"annotations": annotations}}
+async def _annotate(cluster: Cluster, claim: Obj, key: str, value: str | None) -> None:
+    patch = {"metadata": {"annotations": {key: value}}}
     await cluster.client.patch(_KIND, name_of(claim), patch, namespace_of(claim))

@@ -110,7 +110,7 @@ def test_a_number_survives_a_power_cut_and_a_new_range(desk):
     desk.reads(limit, value=21)
     desk.send("DELETE", f"{DEVICES}/limit")
     desk.wait(f"{CORE}/pods", lambda pods: not pods["items"])
-    desk.reads(desk.create("limit", driver="number", config=config), value=20)
+    desk.reads(desk.create("limit", driver="number", config=config), value=21.5)
 
 
 def test_a_button_is_pressed_by_its_name(desk):

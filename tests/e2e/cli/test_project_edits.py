@@ -529,6 +529,7 @@ class Site(House):
         earlier = {files.name: files.node for files in self.projects}
         self.on_move()
         self.check()
+        self.cluster.kubectl("annotate", "pvc", "log", f"kube32.io/without-files-on={earlier['log']}")
         for files in self.projects:
             self.cluster.kubectl("rollout", "undo", f"deployment/{files.name}")
             self.pod(files, [earlier[files.name]])

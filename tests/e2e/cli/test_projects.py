@@ -31,6 +31,7 @@ def house(shared_house):
     for path in (f"{CORE}/configmaps?labelSelector=kube32.io/rules", DEVICES, f"{CORE}/pods"):
         shared_house.send("DELETE", path)
     shared_house.wait(f"{CORE}/pods", lambda pods: not pods["items"])
+    shared_house.forget_values()
 
 
 def heat(house, node="card", **more):

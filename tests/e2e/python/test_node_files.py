@@ -123,6 +123,7 @@ def test_the_files_that_a_program_last_used_move_with_it(own_cluster, tmp_path, 
     run(("save", "log", "a", 1, 4))
     if way_back == "rollout undo":
         deploy(own_cluster, folder, "second")
+        own_cluster.kubectl("annotate", "pvc", "files", "kube32.io/without-files-on=control")
         own_cluster.kubectl("rollout", "undo", "deployment/files")
         own_cluster.kubectl("rollout", "status", "deployment/files")
     else:

@@ -4,6 +4,9 @@ import json
 
 import pytest
 
+from kube32.model import state_records
+from kube32.model.objects import name_of
+
 CORE = "/api/v1/namespaces/default"
 DEVICES = "/apis/kube32.io/v1/namespaces/default/devices"
 HARDWARE = "/api/v1/nodes/card/proxy/hardware"
@@ -44,6 +47,13 @@ class Desk:
         self.wait(
             "/api/v1/pods", lambda pods: old.isdisjoint(pod["metadata"]["uid"] for pod in pods["items"])
         )
+
+    def forget_values(self):
+        """Deletes all saved state, which the next test's workloads of the same names would otherwise get."""
+        for node in self.send("GET", "/api/v1/nodes")[1]["items"]:
+            endpoint = f"/api/v1/nodes/{name_of(node)}/proxy/savedStates"
+            for record in state_records.split(self.cluster.http("GET", endpoint)[2]):
+                assert self.send("DELETE", f"{endpoint}?workload={record.workload.path}")[0] == 200
 
     def reads(self, service, **readings):
         return self.wait(service, lambda answer: answer.get("readings") == pytest.approx(readings, abs=0.02))
