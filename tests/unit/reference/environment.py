@@ -15,6 +15,7 @@ DESCRIPTIONS = {
     "IDF_TOOLS_PATH": "Where `kube32-sim up --qemu` looks for QEMU after `PATH`. Default: `~/.espressif`.",
     "KUBE32_BUILD_DIR": "Directory for firmware builds; see [Installation](../guide/install.md#files).",
     "KUBE32_CACHE_DIR": "Directory of the [build cache](../guide/install.md#the-build-cache).",
+    "TZ": "The time zone that `kube32-cli new` writes into a template, instead of the system's.",
     "KUBE32_CPU_SLOWDOWN": "For tests: a node with a simulated heap sleeps for N times its CPU time.",
     "KUBE32_FAILING_ALLOCATIONS": "For tests: fail one in every N to 2N allocations in builds with a simulated heap.",
     "KUBE32_HOME": "Directory of the clusters that `kube32-sim up` manages. Default: `~/.kube32`.",
