@@ -1,12 +1,13 @@
 """Which nodes can take a machine, and which of them is the best. Pure: it sees only its arguments."""
 
+import math
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 
 from kairon.controller.cores import free_cores
 from kairon.kinds.device_claims import is_available_on
-from kairon.kinds.machine import Impossible, charged_size, cpus, memory_mib, requested_size
+from kairon.kinds.machine import Impossible, charged_size, cpus, memory_mib, node_of, requested_size
 from kairon.kinds.tables import NAMES, words
 from kairon.kinds.volumes import reaches
 from kube32.client.objects import (
@@ -169,14 +170,34 @@ def _tolerated(taint: Obj, placement: Obj, node: Obj) -> bool:
     return False
 
 
-def _shortages(machine: Obj, node: Obj, cluster: Cluster, wanted: Use) -> Iterator[Refusal]:
+def _available(node: Obj, cluster: Cluster) -> tuple[float, float]:
+    """Returns the whole CPUs and the MiB that the node has left. A resource that it does not report is unlimited."""
     offered, used = status_of(node).get("allocatable") or {}, cluster.use[name_of(node)]
-    if "cpu" in offered and wanted.cpus * 1000 > to_millis(str(offered["cpu"])) - used.cpus * 1000:
+    all_cpus = to_millis(str(offered["cpu"])) // 1000 if "cpu" in offered else math.inf
+    all_mib = to_int(str(offered["memory"])) // _MIB if "memory" in offered else math.inf
+    return all_cpus - used.cpus, all_mib - used.mib
+
+
+def _shortages(machine: Obj, node: Obj, cluster: Cluster, wanted: Use) -> Iterator[Refusal]:
+    free_cpus, free_mib = _available(node, cluster)
+    if wanted.cpus > free_cpus:
         yield "placement_cpu", ()
-    if "memory" in offered and wanted.mib > to_int(str(offered["memory"])) // _MIB - used.mib:
+    if wanted.mib > free_mib:
         yield "placement_memory", ()
-    if pins(machine) and len(free_cores(node, used.cores)) < wanted.cpus:
+    if pins(machine) and len(free_cores(node, cluster.use[name_of(node)].cores)) < wanted.cpus:
         yield "placement_cores", ()
+
+
+def growth_refusal(machine: Obj, current: tuple[int, int], cluster: Cluster) -> str:
+    """Returns why the machine's node cannot hold its growth from `current` vCPUs and MiB, or "". Raises Impossible."""
+    node = next((one for one in cluster.nodes if name_of(one) == node_of(machine)), None)
+    if node is None:
+        return ""
+    sizes = zip(current, requested_size(machine), _available(node, cluster), strict=True)
+    for what, (has, wanted, free) in zip(("CPUs", "MiB of memory"), sizes, strict=True):
+        if wanted > max(has, free):
+            return words("over_capacity", node=name_of(node), what=what, free=max(free, 0), wanted=wanted)
+    return ""
 
 
 def pins(machine: Obj) -> bool:

@@ -5,7 +5,7 @@ from contextlib import suppress
 from kairon.controller import sandboxes
 from kairon.controller.addresses import status_with_address, tap_refusal
 from kairon.controller.decisions import cluster_without
-from kairon.controller.nodes import choose, cores_for
+from kairon.controller.nodes import choose, cores_for, growth_refusal
 from kairon.controller.offers import cpu_refusal, version_refusal
 from kairon.controller.quotas import refusals
 from kairon.controller.view import View
@@ -101,7 +101,18 @@ class Placement:
             new_vcpus, new_mib = requested_size(machine)
             if wants_power(machine) and (new_vcpus > vcpus or new_mib > mib):
                 reason = next(refusals(machine, self._view.machines(), self._quotas()), "")
-        await (self._refuse(machine, "over_quota", reason) if reason else self._pass(machine))
+        if reason:
+            await self._refuse(machine, "over_quota", reason)
+        else:
+            await self._pass_if_it_fits(machine, (vcpus, mib))
+
+    async def _pass_if_it_fits(self, machine: Obj, current: tuple[int, int]) -> None:
+        """Admits a machine that already has `current` vCPUs and MiB on its node, unless it outgrows that node."""
+        reason = ""
+        with suppress(Impossible):  # the node reports an unreadable size
+            if wants_power(machine):
+                reason = growth_refusal(machine, current, cluster_without(self._view, machine))
+        await (self._refuse(machine, "over_capacity", reason) if reason else self._pass(machine))
 
     def _quotas(self) -> list[Obj]:
         return list(self._view.watches["MachineQuota"].items.values())
@@ -144,12 +155,13 @@ class Placement:
         await self._view.written_machines.change_status(machine, status)
 
     async def _place(self, machine: Obj) -> None:
-        view, node = self._view, node_of(machine)
-        cluster = cluster_without(view, machine)
-        if node and status_of(machine).get("phase") in _RUNS and status_of(machine).get("nodeName") == node:
-            # It runs there already: what has changed is judged by its node.
-            await self._pass(machine)
+        view, node, status = self._view, node_of(machine), status_of(machine)
+        if node and status.get("phase") in _RUNS and status.get("nodeName") == node:
+            # The machine already runs there, so its node judges every change but growth.
+            current = status.get("appliedVCPUs", 0), status.get("appliedMemoryMiB", 0)
+            await self._pass_if_it_fits(machine, current)
             return
+        cluster = cluster_without(view, machine)
         # Whoever takes its node out of the spec by hand does not take the machine from there.
         node = node or holder_of(machine)
         # A halted machine has its disk there. Any other may go elsewhere, unless a person has chosen the node.

@@ -1,6 +1,6 @@
 """A MachineSnapshotRestore: a new claim with what a snapshot's volume holds. It never makes a machine."""
 
-from kairon.controller.snapshot_sources import holds, source_of, why_unusable
+from kairon.controller.snapshot_sources import holds, omission_note, source_of, why_unusable
 from kairon.controller.view import View
 from kairon.kinds.tables import (
     NAMES,
@@ -137,7 +137,7 @@ class Restores:
             "restoredClaimUID": uid_of(made),
             "snapshotUID": uid_of(snapshot),
         }
-        await self._go(restore, "made", status, claim=claim)
+        await self._go(restore, "made", status, claim=claim, note=omission_note(snapshot))
 
     async def _is_ours(self, claim: str, restore: Obj) -> bool:
         """One that an earlier restore of the same snapshot made has been written since."""

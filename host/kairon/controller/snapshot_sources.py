@@ -43,6 +43,11 @@ def holds(volume: Obj | None, snapshot: Obj, row: Obj) -> bool:
     return labels_of(volume).get(NAMES.label_snapshot_uid) in (None, uid_of(snapshot))
 
 
+def omission_note(snapshot: Obj) -> str:
+    """Returns the suffix for a success message if the MachineSnapshot lacks its machine's local disk."""
+    return words("note_without_local_disk") if status_of(snapshot).get("localDiskOmitted") else ""
+
+
 def why_unusable(view: View, snapshot: Obj) -> str:
     """Returns a reason if a CSI driver took the snapshot although the guest's data is in a file, else ""."""
     by_driver = status_of(snapshot).get("boundVolumeSnapshotContentName")

@@ -11,9 +11,9 @@ import json
 import re
 from collections.abc import AsyncIterator
 
-from kairon.controller.snapshot_sources import source_of, why_unusable
+from kairon.controller.snapshot_sources import omission_note, source_of, why_unusable
 from kairon.controller.view import View
-from kairon.kinds.machine import attached_volumes, has_guest_agent, machine_of, may_write, wanted
+from kairon.kinds.machine import attached_volumes, has_guest_agent, has_own_disk, machine_of, may_write, wanted
 from kairon.kinds.tables import NAMES, SNAPSHOT, TEXTS, VOLUME_SNAPSHOT, move, moved, phase_of, words
 from kube32.client.api import ApiError
 from kube32.client.finalizers import add_finalizer, remove_finalizer
@@ -103,6 +103,7 @@ class Snapshots:
             if note := self._obstacle(machine):
                 await self._go(snapshot, "waiting", ready=0, all=len(attached_volumes(machine)), note=note)
                 return _LOOK_S
+            snapshot = await self._check_local_disk(snapshot, machine)
             if has_guest_agent(machine) and status_of(machine).get("phase") == "Running":
                 return await self._ask(snapshot, machine)
             self._check_at_rest(snapshot, machine)
@@ -115,10 +116,17 @@ class Snapshots:
         if not all(row["readyToUse"] for row in rows):
             await self._tell(snapshot, rows, {})
             return _LOOK_S
-        await self._go(
-            snapshot, "ready", {"volumeSnapshots": [_shown(row) for row in rows], "readyToUse": True}
-        )
+        status = {"volumeSnapshots": [_shown(row) for row in rows], "readyToUse": True}
+        await self._go(snapshot, "ready", status, note=omission_note(snapshot))
         return None
+
+    async def _check_local_disk(self, snapshot: Obj, machine: Obj) -> Obj:
+        """Records in the status that the local disk is omitted. Raises Failed if the spec does not accept that."""
+        if not has_own_disk(machine):
+            return snapshot
+        if not spec_of(snapshot).get("withoutLocalDisk"):
+            raise Failed(words("why_local_disk", machine=name_of(machine)))
+        return await self._written.change_status(snapshot, {**status_of(snapshot), "localDiskOmitted": True})
 
     def _check_at_rest(self, snapshot: Obj, machine: Obj) -> None:
         """Raises Failed if a guest can write to the disks, or may have been started since the copy began."""

@@ -480,14 +480,19 @@ def evacuate(target: Target, node: str, wait: float) -> None:
     show_default=False,
     help="VolumeSnapshotClass to use for the machine's PVCs.  [default: the cluster's default class]",
 )
+@click.option(
+    "--without-local-disk",
+    is_flag=True,
+    help="Accept that the snapshot lacks the machine's local disk; required if it has one.",
+)
 @_wait
 @click.pass_obj
-def snapshot(target: Target, machine: str, name: str, class_name: str, wait: float) -> None:
+def snapshot(target: Target, machine: str, name: str, class_name: str, wait: float, without_local_disk: bool) -> None:
     """Snapshot a machine's PVCs.
 
     The snapshot does not include the local disk or memory. Pause or halt a machine that has no guest agent.
     """
-    run(target, lambda cluster: snapshots.snapshot(cluster, machine, name, class_name, wait))
+    run(target, lambda cluster: snapshots.snapshot(cluster, machine, name, class_name, wait, without_local_disk=without_local_disk))
 
 
 @main.command()

@@ -6,20 +6,24 @@ from datetime import UTC, datetime
 
 from kairon.ctl.cluster import Cluster
 from kairon.ctl.errors import CtlError
-from kairon.kinds.machine import attached_volumes, has_guest_agent, may_write, wanted
+from kairon.kinds.machine import attached_volumes, has_guest_agent, has_own_disk, may_write, wanted
 from kairon.kinds.tables import RESTORE, SNAPSHOT, phase_of, words
 from kube32.client.objects import Obj, Resource, status_of
 
 
-async def snapshot(cluster: Cluster, machine: str, name: str, class_name: str, wait_s: float) -> int:
+async def snapshot(cluster: Cluster, machine: str, name: str, class_name: str, wait_s: float, *, without_local_disk: bool = False) -> int:
     """Saves the volumes of a machine."""
     found = await cluster.machine(machine)
     if not attached_volumes(found):
         raise CtlError(words("why_no_volumes", machine=machine), status=409)
+    if has_own_disk(found) and not without_local_disk:
+        raise CtlError(words("why_local_disk", machine=machine), status=409)
     if may_write(found) and wanted(found) == "Running" and not has_guest_agent(found):
         raise CtlError(words("why_writing", machine=machine), status=409)
     name = name or f"{machine}-{datetime.now(UTC):%Y%m%d-%H%M%S}"
-    spec = {"machineName": machine, **({"volumeSnapshotClassName": class_name} if class_name else {})}
+    spec: Obj = {"machineName": machine, **({"volumeSnapshotClassName": class_name} if class_name else {})}
+    if without_local_disk:
+        spec["withoutLocalDisk"] = True
     return await _make(cluster, SNAPSHOT, name, spec, wait_s)
 
 

@@ -26,6 +26,7 @@ expired: {reason: Expired, message: "deleting the machine, because spec.ttlSecon
 scheduled: {reason: Scheduled, message: "assigned to node {node}"}
 unscheduled: {reason: Unschedulable, type: Warning, message: "{why}"}
 over_quota: {reason: QuotaExceeded, type: Warning, message: "quota {quota} exceeded: the namespace would use {used} {what}, and the limit is {most}; raise the MachineQuota, or reduce the namespace's usage"}
+over_capacity: {reason: InsufficientCapacity, type: Warning, message: "node {node} has {free} {what} available for the machine, which requests {wanted}, so the resize waits; free capacity on that node, migrate the machine, or revert spec.resources"}
 node_unreachable: {reason: NodeNotReady, type: Warning, message: "node {node} is not ready; the machine may still be running there, so it is not restarted elsewhere; if the node is powered off, use kaironctl fence"}
 agent_silent: {reason: AgentLivenessStale, type: Warning, message: "the agent of node {node} is not responding; the machine may still be running there; check that kairon-node is running on the node and can reach the API server"}
 node_gone: {reason: NodeGone, type: Warning, message: "node {node} not found; if it is powered off, use kaironctl fence to start the machine elsewhere"}
@@ -167,20 +168,22 @@ why_network: {message: "migrationNetwork {network} is not supported: migrations 
 snapshot_freezing: {reason: SnapshotFreezing, message: "freezing the guest's file systems and taking the volume snapshots"}
 snapshot_thawing: {reason: SnapshotThawing, message: "the volume snapshots were requested; thawing any frozen guest file systems"}
 snapshot_waiting: {message: "{ready} of {all} volumes are ready{note}"}
-snapshot_ready: {reason: SnapshotReady, message: "all volumes are saved"}
+snapshot_ready: {reason: SnapshotReady, message: "all volumes are saved{note}"}
 snapshot_failed: {reason: SnapshotFailed, type: Warning, message: "{why}"}
+note_without_local_disk: {message: "; the snapshot does not include the machine's local disk"}
 note_migrating: {message: "; waiting for migration {migration} to finish"}
 note_shutting_down: {message: "; waiting for the machine to shut down or pause"}
 why_writing: {message: "machine {machine} can write while its disks are copied, which would corrupt the snapshot: pause or halt it until the snapshot has succeeded, or run it with a guest agent (spec.guestAgent.enabled)"}
 why_not_frozen: {message: "the guest's file systems were not frozen until its disks were copied, so the copy may be corrupt: check that qemu-guest-agent runs in the guest, or pause or halt the machine for a new snapshot, also if the copy takes more than a minute"}
 why_no_volumes: {message: "machine {machine} has no volumes, and a snapshot does not include the local disk: to save that disk, use kaironctl state save, which stores the state on the same disk"}
+why_local_disk: {message: "machine {machine} has a local disk (its boot disk or UEFI variables), which a snapshot cannot include: to save only its PVCs, use kaironctl snapshot --without-local-disk (spec.withoutLocalDisk)"}
 why_saved_before: {message: "VolumeSnapshot {name} already exists from an earlier snapshot: take a new snapshot with another name, or delete that VolumeSnapshot (its data is lost) and this MachineSnapshot to reuse the name"}
 why_wrong_volume: {message: "VolumeSnapshot {name} was taken by a CSI driver and lacks the guest's data, which is in a file in the kairon-node --claims directory: take a new snapshot with kairon-storage instead of the CSI driver"}
 note_retrying: {message: "; waiting for the storage driver to retry {error}"}
 why_no_size: {message: "the size of VolumeSnapshot {name} is unknown: create a new MachineSnapshotRestore with spec.storageSize set"}
 why_no_storage: {message: "the VolumeSnapshot CRD is not installed: run kaironctl install --storage, start kairon-storage, and take a new snapshot"}
 restore_waiting: {message: "{why}"}
-restore_made: {reason: RestoreMade, message: "PersistentVolumeClaim {claim} was created from the snapshot"}
+restore_made: {reason: RestoreMade, message: "PersistentVolumeClaim {claim} was created from the snapshot{note}"}
 restore_failed: {reason: RestoreFailed, type: Warning, message: "{why}"}
 why_no_snapshot: {message: "MachineSnapshot {snapshot} not found"}
 why_snapshot_not_ready: {message: "MachineSnapshot {snapshot} is not ready"}

@@ -36,7 +36,8 @@ async def perform(cluster: Cluster, action: str, name: str, form: Mapping[str, s
                 raise CtlError("choose a recovery action")
             await migrations.recover(cluster, name, form["action"], form["diagnosis"], form["reason"])
         case "snapshot":
-            await snapshots.snapshot(cluster, name, form["name"], "", 0)
+            accepted = form.get("withoutLocalDisk") == "yes"
+            await snapshots.snapshot(cluster, name, form["name"], "", 0, without_local_disk=accepted)
         case "restore":
             if await snapshots.restore(cluster, name, form["claim"], form["volume"], 30):
                 restore = await cluster.get(RESTORE, form["claim"])

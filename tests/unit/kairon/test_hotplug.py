@@ -79,3 +79,46 @@ async def test_a_failed_hotplug_is_reported_beside_a_pending_change(limited):
     message = limited.seen("web")["status"]["message"]
     assert message.startswith("the change to spec.cloudInit takes effect")
     assert "; cannot resize the running machine: no free slot;" in message
+
+
+@pytest.fixture
+async def crowded(world):
+    """Two machines leave one CPU and 15 GiB of the node."""
+    await world.control()
+    await world.node("a", cpu="3")
+    for name in ("web", "other"):
+        await world.machine(name, resources={"maxCpu": "4", "maxMemory": "32Gi"})
+        await world.reach(name, "Running")
+    return world
+
+
+async def test_growth_waits_until_the_node_has_the_capacity(crowded):
+    assert await resize_without_quota(crowded, cpu="2") == 2
+    assert await resize_without_quota(crowded, cpu="3") == 2
+    status = crowded.seen("web")["status"]
+    assert status["phase"] == "Running"
+    assert status["message"].startswith("node a has 2 CPUs available for the machine, which requests 3")
+    await crowded.stop("other")
+    await crowded.until(lambda: crowded.seen("web")["status"]["appliedVCPUs"] == 3)
+    assert crowded.seen("web")["status"]["message"] == ""
+
+
+async def test_waiting_growth_takes_no_memory_from_other_machines(crowded):
+    await resize_without_quota(crowded, memory="16Gi")
+    assert crowded.runtimes["a"].calls["hotplug/memory"] == 0
+    assert "has 15872 MiB of memory available" in crowded.seen("web")["status"]["message"]
+    await crowded.machine("third", resources={"memory": "15Gi"})
+    await crowded.reach("third", "Running")
+
+
+async def test_a_shortage_of_memory_does_not_prevent_other_growth(crowded):
+    shrunk = {"status": {"allocatable": {"memory": "256Mi"}}}
+    await crowded.client.patch("Node", "a", shrunk, subresource="status")
+    assert await resize_without_quota(crowded, cpu="2") == 2
+
+
+async def resize_without_quota(world, **resources):
+    """Returns the vCPUs that the machine has afterwards."""
+    await world.change("web", resources=resources)
+    await asyncio.sleep(2)
+    return world.seen("web")["status"]["appliedVCPUs"]

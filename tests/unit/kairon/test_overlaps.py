@@ -126,7 +126,7 @@ async def test_a_paused_guest_that_is_lost_gets_a_warning(live):
 
 
 async def frozen_for_a_snapshot(live):
-    await make(live.world, SNAPSHOT, "s", machineName="web")
+    await make(live.world, SNAPSHOT, "s", machineName="web", withoutLocalDisk=True)
     await eventually(lambda: live.world.client.find(VOLUME_SNAPSHOT, "s-data", "default"))
     assert live.a.machine.state["frozen"]
 
@@ -158,7 +158,7 @@ async def test_a_snapshot_waits_for_a_migration(live):
     live.a.fake.faults.ask("transfer stalls", 1)
     await world.migrate("web", "move", strategy="live")
     await world.reach("move", "Running")
-    await make(world, SNAPSHOT, "s", machineName="web")
+    await make(world, SNAPSHOT, "s", machineName="web", withoutLocalDisk=True)
     await asyncio.sleep(2)
     assert (
         "waiting for migration move"

@@ -79,7 +79,7 @@ async def test_a_snapshot_reports_a_lost_volume_and_its_other_volume_can_be_rest
     for name in ("data", "more"):
         await world.claim(name)
     await world.machine(
-        "db", volumes=[*DISK, {"name": "more", "claimName": "more"}], guestAgent={"enabled": True}
+        "db", image=None, volumes=[*DISK, {"name": "more", "claimName": "more"}], guestAgent={"enabled": True}
     )
     await world.reach("db", "Running")
     await make(world, SNAPSHOT, "n", machineName="db")

@@ -31,6 +31,7 @@ spec:
               properties:
                 machineName: {type: string, minLength: 1, description: "Name of a Machine in the same namespace."}
                 volumeSnapshotClassName: {type: string, description: "VolumeSnapshotClass to use. If omitted, the cluster's default class applies."}
+                withoutLocalDisk: {type: boolean, description: "Accepts that the snapshot lacks the machine's local disk, which holds the changes to its image and its UEFI variables. Without this field, the snapshot of a machine that has a local disk fails."}
             status:
               type: object
               description: "Observed state."
@@ -42,6 +43,7 @@ spec:
                 message: {type: string, description: "Human-readable detail."}
                 readyToUse: {type: boolean, description: "Whether all volumes can be restored."}
                 quiesced: {type: boolean, description: "Whether the guest's file systems stayed frozen for the whole copy. Otherwise a successful snapshot is of a paused or powered-off machine."}
+                localDiskOmitted: {type: boolean, description: "Whether the machine had a local disk, which the snapshot does not include."}
                 lostVolumes: {type: array, items: {type: string}, description: "Volumes whose VolumeSnapshots were deleted after the snapshot had succeeded. The others can still be restored."}
                 volumeSnapshots:
                   type: array

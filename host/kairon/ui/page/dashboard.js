@@ -19,6 +19,7 @@ const BUTTONS = {
     const runs = row.phase === "Running", on = runs || row.phase === "Paused";
     const nodes = () => cluster.lists.nodes.rows.map((node) => node.name).filter((name) => name !== row.node);
     const warning = row.localDisk ? "This deletes the machine's local disk. Halt keeps it." : "This powers off the machine. Its PVCs are kept.";
+    const omission = row.localDisk ? "The snapshot will not include the machine's local disk, which holds its boot disk or UEFI variables. " : "";
     return [
       ["start", "Start", !runs],
       ["pause", "Pause", runs],
@@ -26,7 +27,8 @@ const BUTTONS = {
       ["stop", "Stop", row.phase !== "Stopped", ask({}, warning, { discard: row.localDisk ? "yes" : "" })],
       ["migrate", "Migrate", row.node, (...target) =>
         ask({ node: ["", ...nodes()], strategy: ["auto", "live", "cold"] }, "Leave Node empty to let the controller choose. The strategy cold reboots the machine.")(...target)],
-      ["snapshot", "Snapshot", row.volumes, ask({ name: "" }, "The name is optional.")],
+      ["snapshot", row.localDisk ? "Snapshot PVCs only" : "Snapshot", row.volumes,
+        ask({ name: "" }, `${omission}The name is optional.`, { withoutLocalDisk: row.localDisk ? "yes" : "" })],
       ["logs", "Logs", row.node, async (action) => sheet(`Logs of ${row.name}`, el("pre", {}, await send(action, row)))],
       ["network", "Network", on && row.address, showNetwork],
       ["console", "Console", on, openConsole],
