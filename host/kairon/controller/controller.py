@@ -17,8 +17,9 @@ from kairon.controller.restores import Restores
 from kairon.controller.snapshots import Snapshots
 from kairon.controller.tallies import Tallies
 from kairon.controller.view import Settings, View
+from kairon.controller.volume_grants import bound_volume, update_grants
 from kairon.kinds.health import Health
-from kairon.kinds.machine import holder_of, machine_of, refusal_of
+from kairon.kinds.machine import claims_of, holder_of, machine_of, node_of, refusal_of
 from kairon.kinds.tables import NAMES, phase_of
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.objects import Key, Obj, annotation, is_deleting, key_of, labels_of, spec_of, status_of
@@ -30,6 +31,7 @@ _AGAIN_S = 10.0
 _TALLY_S = 1.0
 Task = tuple[str, Key]
 _DRAIN: Task = ("drain", ("", "guards"))
+_GRANTS: Task = ("grants", ("", "volumes"))
 
 
 class Controller:
@@ -57,6 +59,7 @@ class Controller:
             "CiliumNetworkPolicy": self._policies.sync_cilium,
             "reach": reach.reconcile,
             "drain": DrainGuards(self.view).reconcile,
+            "grants": lambda key: update_grants(self.view),
         }
 
     async def run(self) -> None:
@@ -79,13 +82,14 @@ class Controller:
                 )
             view.watches["MachineSnapshot"].subscribe(self._on_snapshot)
             view.leases.subscribe(self._on_lease, replay=False)
-            view.claims.subscribe(lambda kind, obj, old: self._look_at_claim(obj))
+            view.claims.subscribe(self._on_claim)
             for kind in ("MachineQuota", "MachineDisruptionBudget", "MachineInstanceType", "MigrationPolicy"):
                 view.watches[kind].subscribe(self._on_rule)
             self._policies.watch.subscribe(self._on_network_policy)
             self._tasks.spawn(self._policies.watch.run)
             self._tasks.spawn(self._look_for_ever)
             self._queue.add(_DRAIN)
+            self._queue.add(_GRANTS)
             await self._queue.run(self._decide)
         finally:
             await self._tasks.close()
@@ -98,6 +102,8 @@ class Controller:
                 self._queue.add(("MachineMigration", key_of(migration)))
         if kind == "DELETED" or holder_of(machine) != holder_of(old or {}):
             self._queue.add(_DRAIN)
+        if kind == "DELETED" or _volume_use(machine) != _volume_use(old or {}):
+            self._queue.add(_GRANTS)
         if kind == "DELETED" or (is_admitted(old or {}) and not is_admitted(machine)):
             self._wake_waiting()
         self._tally()
@@ -141,6 +147,11 @@ class Controller:
             self._queue.add(("CiliumNetworkPolicy", key_of(policy)))
             self._tally()
 
+    def _on_claim(self, kind: str, claim: Obj, old: Obj | None) -> None:
+        if kind == "DELETED" or bound_volume(claim) != bound_volume(old or {}):
+            self._queue.add(_GRANTS)
+        self._look_at_claim(claim)
+
     def _look_at_claim(self, claim: Obj) -> None:
         if is_deleting(claim):
             self._queue.add(("PersistentVolumeClaim", key_of(claim)))
@@ -151,6 +162,8 @@ class Controller:
             waits = status_of(machine).get("phase") == "Pending" or refusal_of(machine)
             if waits or not spec_of(machine).get("nodeName"):
                 self._queue.add(("Machine", key_of(machine)))
+            if waits and _volume_use(machine):
+                self._queue.add(_GRANTS)  # the role may have been installed or emptied since
         for migration in self.view.migrations():
             if phase_of(migration).name == "Blocked":
                 self._queue.add(("MachineMigration", key_of(migration)))
@@ -186,6 +199,11 @@ class Controller:
             raise NotYet(f"{kind} {key[1]} or a related object was changed or deleted concurrently") from None
         if again_s is not None:
             self._queue.add_after(task, again_s)
+
+
+def _volume_use(machine: Obj) -> list[tuple[str, Key]]:
+    """Returns each PVC of an assigned machine, together with the node."""
+    return [(node_of(machine), claim) for claim in claims_of(machine) if node_of(machine)]
 
 
 def _facts(node: Obj) -> tuple[object, ...]:

@@ -9,9 +9,11 @@ from kairon.controller.nodes import choose, cores_for, growth_refusal
 from kairon.controller.offers import cpu_refusal, version_refusal
 from kairon.controller.quotas import refusals
 from kairon.controller.view import View
+from kairon.controller.volume_grants import update_grants
 from kairon.kinds.device_claims import allocated_claims
 from kairon.kinds.machine import (
     Impossible,
+    claims_of,
     cores,
     holder_of,
     node_of,
@@ -215,6 +217,8 @@ class Placement:
         except Impossible as error:
             await self._refuse(machine, "unscheduled", str(error))
             return
+        if claims_of(machine):
+            await update_grants(self._view)  # the node acts as soon as the machine is admitted
         generation = metadata_of(machine).get("generation")
         text = words("scheduled", node=node_of(machine))
         conditions = with_condition(

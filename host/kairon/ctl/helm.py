@@ -1,4 +1,4 @@
-"""kaironctl chart: writes the Helm chart. CRDs, users' roles and alerts are those of `kaironctl install`."""
+"""kaironctl chart: writes the Helm chart. CRDs, users' roles, the agents' policy and alerts are those of `kaironctl install`."""
 
 import shutil
 import tempfile
@@ -16,10 +16,11 @@ def write_chart(folder: Path) -> None:
     """Creates the chart in a new or empty directory. Raises OSError."""
     about = {"apiVersion": "v2", "name": "kairon", "description": "Virtual machines with live migration"}
     generated = {
-        "Chart.yaml": [about | {"version": VERSION, "appVersion": VERSION}],
+        "Chart.yaml": [about | {"version": VERSION, "appVersion": VERSION, "kubeVersion": ">=1.30.0-0"}],
         "crds/kairon.yaml": definitions(),
         "files/alerts.yaml": [read("alerts.yaml")],
         "files/storage.yaml": read("storage.yaml"),
+        "templates/agent-policy.yaml": read("agent_policy.yaml"),
         "templates/shared.yaml": [obj for obj in read("install.yaml") if obj["metadata"]["name"] in _SHARED],
     }
     with tempfile.TemporaryDirectory(dir=folder.absolute().parent) as temporary:

@@ -8,6 +8,7 @@ from collections.abc import Sequence
 from pathlib import Path
 from urllib.parse import urlsplit
 
+from kairon.ctl import agent_accounts
 from kairon.ctl.cluster import Cluster
 from kairon.ctl.errors import CtlError
 from kairon.ctl.findings import BROKEN, findings
@@ -33,10 +34,8 @@ from kube32.client.objects import (
 _DEFINITION = custom(
     "apiextensions.k8s.io", "v1", "CustomResourceDefinition", "customresourcedefinitions", namespaced=False
 )
-_MANAGER = "kaironctl"
 _AUTHORITY = "kairon-ca"
 _SERVED_S = 30
-_TOKEN = "kubernetes.io/service-account-token"
 
 
 async def install(cluster: Cluster, storage: bool = False, cilium: bool = False) -> None:
@@ -50,13 +49,17 @@ async def install(cluster: Cluster, storage: bool = False, cilium: bool = False)
         definition for definition in read("storage.yaml") if storage and name_of(definition) not in there
     ]
     for definition in found:
-        await cluster.client.apply(_DEFINITION, definition, manager=_MANAGER)
+        await cluster.client.apply(_DEFINITION, definition, manager=agent_accounts.MANAGER)
         print(f"{definition['metadata']['name']} installed")
     manifests = ["install.yaml", *["storage_rbac.yaml"] * storage, *["cilium_rbac.yaml"] * cilium]
     for obj in (obj for name in manifests for obj in read(name)):
         meta = obj["metadata"]
-        await cluster.client.apply(obj["kind"], obj, meta.get("namespace", ""), manager=_MANAGER)
+        await cluster.client.apply(obj["kind"], obj, meta.get("namespace", ""), manager=agent_accounts.MANAGER)
         print(f"{obj['kind']} {meta['name']} installed")
+    if await agent_accounts.install_rules(cluster):
+        print("ValidatingAdmissionPolicy kairon-agent installed")
+        await agent_accounts.revoke_shared_tokens(cluster)
+    print("ClusterRole kairon-agent installed")
     await _authority(cluster)
     await _create_uefi_key(cluster)
     try:
@@ -136,7 +139,8 @@ async def certificate(
     if not kubeconfig:
         return
     server = server or cluster.server
-    secret = await _access(cluster, node)
+    await agent_accounts.install_rules(cluster)
+    secret = await agent_accounts.issue(cluster, node)
     text = render_kubeconfig(
         server, base64.b64decode(secret["ca.crt"]), node, base64.b64decode(secret["token"]).decode(), "kairon"
     )
@@ -152,34 +156,6 @@ async def certificate(
 
 def _is_here(host: str) -> bool:
     return host in ("localhost", "::1") or host.startswith("127.")
-
-
-async def _access(cluster: Cluster, node: str) -> Obj:
-    """Returns token and CA of Kairon's account, from a Secret of the node's own: whoever deletes that locks it out."""
-    name, space = f"{NAMES.lease_node_prefix}{node}", NAMES.system_namespace
-    body = {
-        "apiVersion": "v1",
-        "kind": "Secret",
-        "metadata": {"name": name, "annotations": {"kubernetes.io/service-account.name": "kairon"}},
-        "type": _TOKEN,
-    }
-    try:
-        await cluster.client.create("Secret", body, space)
-    except ApiError as error:
-        if not error.is_conflict:
-            raise
-    try:
-        async with asyncio.timeout(_SERVED_S):
-            while True:
-                data: Obj = (await cluster.client.get("Secret", name, space)).get("data") or {}
-                if data.get("token") and data.get("ca.crt"):
-                    return data
-                await asyncio.sleep(0.1)
-    except TimeoutError:
-        raise CtlError(
-            f"the cluster did not issue a token for Secret {name} in namespace {space}: "
-            "check that ServiceAccount kairon exists there (kaironctl install creates it)"
-        ) from None
 
 
 async def _all_served(cluster: Cluster, wanted: list[Obj]) -> bool:

@@ -79,6 +79,11 @@ async def session(
                 opened,
                 f"https://{place}/" + (f"machines/{cluster.namespace}/{name}" if machine else "node"),
             )
+    except CtlError as error:
+        if error.status == HTTPStatus.CONFLICT:  # a node that the machine has left cannot remove the ticket
+            with suppress(ApiError, OSError):
+                await write(None)
+        raise
     except aiohttp.ClientError as error:
         with suppress(ApiError, OSError):
             await write(None)

@@ -1,4 +1,5 @@
-# What `kaironctl install` makes beside the definitions: the namespace, and an account for controller and node agents.
+# What `kaironctl install` makes beside the definitions: the namespace, and an account for the controller and
+# kairon-storage. It also has the agents' verbs, for the tokens that earlier releases issued to them.
 - apiVersion: v1
   kind: Namespace
   metadata: {name: kairon-system}

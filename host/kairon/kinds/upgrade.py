@@ -1,6 +1,7 @@
 """Reads the API objects that earlier releases stored. Their owners' next writes bring them up to date."""
 
-from kube32.client.objects import Obj, metadata_of, spec_of, status_of
+from kairon.kinds.tables import NAMES
+from kube32.client.objects import Obj, annotation, metadata_of, name_of, spec_of, status_of
 
 # Begins every Fernet token, and no zlib stream in base64.
 _ENCRYPTED = "gAAAA"
@@ -26,3 +27,9 @@ def is_restored_from(claim: Obj, snapshot: Obj) -> bool:
 def are_plain_variables(text: str) -> bool:
     """Whether the UEFI variables in a Machine's status were stored without encryption."""
     return not text.startswith(_ENCRYPTED)
+
+
+def is_shared_agent_token(secret: Obj) -> bool:
+    """Whether a Secret holds an agent's token for the account `kairon`, which all agents shared until 0.9.0."""
+    account = annotation(secret, "kubernetes.io/service-account.name")
+    return account == "kairon" and name_of(secret).startswith(NAMES.lease_node_prefix)

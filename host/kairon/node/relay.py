@@ -16,7 +16,7 @@ from urllib.parse import quote
 import orjson
 from aiohttp import web
 
-from kairon.kinds.machine import runtime_name
+from kairon.kinds.machine import node_of, runtime_name
 from kairon.kinds.relay import (
     CONSOLE_ROUTES,
     EXEC_ROUTES,
@@ -171,6 +171,8 @@ class Relay:
         """Uses up the caller's ticket, which must be on `machine` or on the Node. Returns True for the Node."""
         ticket = request.headers.get("Authorization", "").removeprefix("Ticket ")
         digest = hashlib.sha256(ticket.encode(errors="replace")).hexdigest()
+        if machine is not None and node_of(machine) != self._context.node and _ticket_key(machine, digest):
+            return False  # the request is refused anyway, and only the machine's own node may remove the ticket
         if machine is not None and await self._use(MACHINE, machine, digest):
             return False
         if not await self._use("Node", await self._context.client.get("Node", self._context.node), digest):
@@ -180,20 +182,19 @@ class Relay:
         return True
 
     async def _use(self, kind: Resource | str, holder: Obj, digest: str) -> bool:
-        for key, value in (metadata_of(holder).get("annotations") or {}).items():
-            if key.startswith(NAMES.ann_ticket) and hmac.compare_digest(str(value).encode(), digest.encode()):
-                path = f"/metadata/annotations/{key.replace('~', '~0').replace('/', '~1')}"
-                patch = [{"op": "test", "path": path, "value": value}, {"op": "remove", "path": path}]
-                try:
-                    await self._context.client.patch(
-                        kind, name_of(holder), patch, namespace_of(holder), type="json"
-                    )
-                    return True
-                except (ApiError, OSError) as error:
-                    # Only a caller whose ticket matched gets here, so no one else learns the cause.
-                    if not _is_ticket_gone(error):
-                        raise _Refused(502, _ticket_failure(self._context.node, error)) from None
-        return False
+        key = _ticket_key(holder, digest)
+        if not key:
+            return False
+        path = f"/metadata/annotations/{key.replace('~', '~0').replace('/', '~1')}"
+        patch = [{"op": "test", "path": path, "value": digest}, {"op": "remove", "path": path}]
+        try:
+            await self._context.client.patch(kind, name_of(holder), patch, namespace_of(holder), type="json")
+        except (ApiError, OSError) as error:
+            # Only a caller whose ticket matched gets here, so no one else learns the cause.
+            if not _is_ticket_gone(error):
+                raise _Refused(502, _ticket_failure(self._context.node, error)) from None
+            return False
+        return True
 
     async def _forward(self, request: web.Request, path: str) -> web.StreamResponse:
         body = request.content.iter_any() if request.body_exists else None
@@ -213,6 +214,14 @@ class _Refused(Exception):
     def __init__(self, status: int, reason: str) -> None:
         super().__init__(reason)
         self.status = status
+
+
+def _ticket_key(holder: Obj, digest: str) -> str:
+    """Returns the name of the annotation that holds this ticket's digest, or ""."""
+    for key, value in (metadata_of(holder).get("annotations") or {}).items():
+        if key.startswith(NAMES.ann_ticket) and hmac.compare_digest(str(value).encode(), digest.encode()):
+            return str(key)
+    return ""
 
 
 def _failure_of(machine: Obj) -> str:

@@ -5,9 +5,9 @@ from http import HTTPStatus
 import orjson
 
 from kube32.client.api import ApiClient
-from kube32.model.releases import is_behind, is_outside_window, plain_version, server_version
+from kube32.model.releases import is_before, is_behind, is_outside_window, plain_version, server_version
 
-__all__ = ["control_plane_version", "is_behind", "is_outside_window", "plain_version"]
+__all__ = ["control_plane_version", "is_before", "is_behind", "is_outside_window", "plain_version"]
 
 
 async def control_plane_version(client: ApiClient) -> str:

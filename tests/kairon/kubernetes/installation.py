@@ -77,9 +77,12 @@ class Installation(Fleet):
             *("--listen", f"{address}:{self.port}", "--vmm", "qemu" if kernel else "fake"),
         )
 
-    def kubeconfig_of(self, account, namespace="kairon-system"):
+    def kubeconfig_of(self, account, namespace="kairon-system", node=""):
+        """With `node`, the token names that node, as the token of a pod does."""
         path = f"/api/v1/namespaces/{namespace}/serviceaccounts/{account}/token"
-        return self.kubernetes.write_kubeconfig(account, self.api(path, "POST", {})["status"]["token"])
+        spec = {"boundObjectRef": {"apiVersion": "v1", "kind": "Node", "name": node}} if node else {}
+        token = self.api(path, "POST", {"spec": spec})["status"]["token"]
+        return self.kubernetes.write_kubeconfig(account + node, token)
 
     def user(self, role):
         """The kubeconfig of a user with this ClusterRole in the default namespace."""
@@ -103,7 +106,7 @@ class Installation(Fleet):
             arg.replace("$(NODE_NAME)", node).replace("$(POD_IP)", self.nodes[node])
             for arg in container["args"]
         ]
-        account = self.kubeconfig_of(pod["serviceAccountName"])
+        account = self.kubeconfig_of(pod["serviceAccountName"], node=node)
         self.start(f"{name}-{node}", BIN / container["command"][0], *args, *flags, "--kubeconfig", account)
 
     def ctl(self, *arguments):

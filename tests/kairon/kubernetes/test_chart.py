@@ -165,6 +165,10 @@ def test_the_accounts_are_separate_and_the_alerts_are_included(kairon):
                 *request.split(),
                 f"--as=system:serviceaccount:kairon-system:kairon-{account}",
             )
+    for node, cause in (("a", "only register its own Node"), ("", "must be bound")):
+        agent = kairon.kubeconfig_of("kairon-node", node=node)
+        with pytest.raises(UserError, match=cause):
+            kairon.run("kubectl", "--kubeconfig", agent, "annotate", "node", "b", "ticket=1")
     rendered = yaml.safe_load_all(kairon.helm("template", "--set=image=x,alerts.enabled=true"))
     assert [obj["spec"] for obj in rendered if obj["kind"] == "PrometheusRule"] == [read("alerts.yaml")]
 

@@ -153,9 +153,16 @@ def test_every_granted_verb_is_used_and_every_used_one_granted(tmp_path_factory)
         account: verbs_in(role for role in roles if role["metadata"]["name"].startswith(f"{account}:"))
         for account in ("kairon-controller", "kairon-node", "kairon-storage")
     }
+    # The verb `use` is never requested: the agents' admission policy checks it.
+    grants = verbs_in(role for role in roles if role["metadata"]["name"] == "kairon-volume-grants")
+    grants = {grant for grant in grants if grant[2] != "use"}
+    granted["kairon-controller"] |= grants
     # The one account of `kaironctl install --storage --cilium` runs all three.
     manifests = (obj for name in ("install", "storage_rbac", "cilium_rbac") for obj in read(f"{name}.yaml"))
-    granted["kairon"] = verbs_in(obj for obj in manifests if "labels" not in obj["metadata"])
+    granted["kairon"] = verbs_in(obj for obj in manifests if "labels" not in obj["metadata"]) | grants
+    # An agent of `kaironctl certificate` has the verbs of the chart's agents, and those that register its node.
+    granted["kairon-agent"] = verbs_in(read("agent_rbac.yaml"))
+    requested["kairon-agent"] = requested["kairon-node"] | requested["kairon"]
     requested["kairon"] = set().union(*requested.values())
     unused = {account: sorted(verbs - requested[account]) for account, verbs in granted.items()}
     lacking = {account: sorted(requested[account] - verbs) for account, verbs in granted.items()}

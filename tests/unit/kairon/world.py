@@ -1,6 +1,7 @@
 """A cluster with the real API server, controller and agents, and runtimes in memory. Nobody waits for a clock."""
 
 import asyncio
+import base64
 import itertools
 import json
 from collections import Counter
@@ -14,6 +15,7 @@ from tests.unit.controllers.peers import Cell, eventually
 from kairon.controller.controller import Controller
 from kairon.controller.metrics import Metrics, gauges
 from kairon.controller.view import Settings
+from kairon.ctl import agent_accounts
 from kairon.ctl.cluster import Cluster
 from kairon.ctl.install import install
 from kairon.kinds.health import Health
@@ -25,6 +27,7 @@ from kairon.node.runtime import Runtime, RuntimeFault
 from kairon.storage.snapshots import Storage
 from kube32.client.api import ApiClient
 from kube32.client.informer import Informer
+from kube32.sim.inprocess import InProcessTransport
 
 Obj = dict[str, Any]
 # By the clock that does not wait.
@@ -142,7 +145,7 @@ class World:
         runtime.live = live
         options.setdefault("state", self.folder / "state" / name)
         agent = Agent(
-            self.client,
+            await self.client_of(name),
             runtime,
             Options(node=name, address="127.0.0.1", images=self.folder / "images", **options),
             Registration(labels or {}, {"cpu": cpu, "memory": "16Gi", "pods": "0"}),
@@ -151,6 +154,15 @@ class World:
         await agent.start()
         await self.told_of(name)
         return agent
+
+    async def client_of(self, node: str) -> ApiClient:
+        """A client with the credential that `kaironctl certificate` gives the node's agent."""
+        return self.client_with(await agent_accounts.issue(Cluster(self.client, "default"), node))
+
+    def client_with(self, secret: Obj) -> ApiClient:
+        """A client with the token in a Secret's data."""
+        token = base64.b64decode(secret["token"]).decode()
+        return ApiClient(InProcessTransport(self.cell.server, token, asyncio.get_running_loop()))
 
     async def told_of(self, node: str) -> None:
         """Waits until the controller can know of a node's agent."""

@@ -15,7 +15,7 @@ from kube32.api.identity.accounts import NODE_NAME
 from kube32.api.identity.credentials import Credentials
 from kube32.api.identity.open_requests import OpenRequests
 from kube32.api.nodes.liveness import NodeLiveness
-from kube32.api.rbac import authorizer, escalation
+from kube32.api.rbac import authorizer, escalation, kairon_agents
 from kube32.api.rbac.index import Decision
 from kube32.api.rbac.policy import Rbac
 from kube32.api.rbac.rules import Attributes
@@ -147,6 +147,7 @@ class Access:
         if NAMES.group_masters in groups or NAMES.group_controllers in groups:
             return
         authorizer.admit(user, info, old, new)
+        kairon_agents.admit(user, info, old, new, self._store)
         if _is_broker_secret(info, new or old) and not self.decide(user, Attributes("*", "*", "*")).allowed:
             # The control plane connects to any address that it names.
             raise authorizer.refusal(user, authorizer.attributes(info), text.mqtt.admin_only())

@@ -16,6 +16,7 @@ from cryptography.hazmat.primitives.asymmetric import ec
 
 from kube32.api.http import UserInfo
 from kube32.api.identity import jwt, pki
+from kube32.api.rbac import kairon_agents
 from kube32.api.rbac.own_objects import POD_NAME, POD_UID
 from kube32.console.errors import UserError
 from kube32.contract import NAMES, Limits, resource_of
@@ -164,6 +165,8 @@ def _user(namespace: str, name: str, uid: str, claims: dict[str, Any], inside: d
         extra[POD_NAME], extra[POD_UID] = [str(pod.get("name"))], [str(pod.get("uid"))]
     if node := inside.get("node"):
         extra[NODE_NAME] = [str(node.get("name"))]
+    if secret := inside.get("secret"):
+        extra |= kairon_agents.token_extra(namespace, name, str(secret.get("name")))
     return UserInfo(f"{NAMES.user_account_prefix}{namespace}:{name}", groups_of(namespace), uid, extra)
 
 

@@ -56,7 +56,7 @@
   "resource.k8s.io resourceslices list"
 )) }}
 {{- include "kairon.role" (list "node" "kairon-system" (list
-  "coordination.k8s.io leases get,create,patch"
+  "coordination.k8s.io leases get,list,create,patch"
   "core secrets get kairon-uefi-key"
 )) }}
 {{- /* It encrypts UEFI variables in a Machine's status, so an upgrade must keep it for the cold migrations in progress. */}}
