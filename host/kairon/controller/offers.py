@@ -1,7 +1,7 @@
 """Whether a runtime can run a machine or receive it live, by the capabilities that its agent reports."""
 
 from kairon.controller.nodes import Refusal
-from kairon.kinds import boot, window
+from kairon.kinds import boot, cpu_controls, window
 from kairon.kinds.machine import attached_volumes, backend_of, cpu_model, lost_cpu_features
 from kube32.client.objects import Obj, status_of
 
@@ -31,6 +31,8 @@ def missing_hardware(target: Obj, machine: Obj, source: Obj) -> str:
         return f"a running guest of CPU vendor {vendor}"
     if lost := lost_cpu_features(source, target, cpu_model(machine)):
         return f"{', '.join(lost)} of CPU model {cpu_model(machine)}"
+    if lost := cpu_controls.missing(status_of(machine), target):
+        return f"the guest's speculation controls {', '.join(lost)}"
     return ""
 
 

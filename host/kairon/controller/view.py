@@ -1,11 +1,11 @@
 """What the controller knows of the cluster: its watches, and its own writes that these do not show yet."""
 
-import json
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 
 from kairon.controller._admitted import is_admitted
 from kairon.kinds.machine import machine_of, node_of, nodes_of, wants_power
+from kairon.kinds.offers import in_lease
 from kairon.kinds.tables import (
     BUDGET,
     INSTANCE_TYPE,
@@ -21,7 +21,7 @@ from kairon.kinds.tables import (
 from kube32.client.api import ApiClient
 from kube32.client.events import EventRecorder
 from kube32.client.informer import Informer
-from kube32.client.objects import Key, Obj, annotation, key_of, name_of, spec_of, status_of, uid_of
+from kube32.client.objects import Key, Obj, key_of, name_of, spec_of, status_of, uid_of
 from kube32.client.status import Written
 
 
@@ -133,12 +133,7 @@ class View:
     def offers(self, node: str) -> Obj:
         """What the node's runtime can do, {} if its agent does not say."""
         lease = self.leases.get(NAMES.system_namespace, f"{NAMES.lease_node_prefix}{node}")
-        told = annotation(lease, NAMES.ann_capabilities) if lease is not None else None
-        try:
-            found = json.loads(told or "{}")
-        except ValueError:
-            return {}
-        return found if isinstance(found, dict) else {}
+        return in_lease(lease or {})
 
     def placed(self) -> Iterator[tuple[str, Obj]]:
         """Yields (node, machine) for each admitted machine, and for both ends of a migration."""

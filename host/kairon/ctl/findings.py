@@ -1,14 +1,13 @@
 """What kaironctl doctor reads from the nodes' capabilities: emulation, and what would stop a live migration."""
 
 import ipaddress
-import json
 from collections import defaultdict
 from collections.abc import Iterator, Mapping
 
-from kairon.kinds import window
+from kairon.kinds import cpu_controls, window
 from kairon.kinds.machine import lost_cpu_features
-from kairon.kinds.tables import NAMES
-from kube32.client.objects import Obj, annotation
+from kairon.kinds.offers import in_lease
+from kube32.client.objects import Obj
 
 # A broken installation. A warning describes one that works, with a limitation.
 BROKEN, WARNING = "BROKEN", "WARNING"
@@ -17,7 +16,7 @@ Finding = tuple[str, str]
 
 def findings(leases: Mapping[str, Obj]) -> Iterator[Finding]:
     """Yields each finding's level and text. `leases` are those of the running agents, by node."""
-    nodes = {node: _capabilities(lease) for node, lease in sorted(leases.items())}
+    nodes = {node: in_lease(lease) for node, lease in sorted(leases.items())}
     for node, offers in nodes.items():
         if skew := window.problem(node, offers):
             yield BROKEN, f"{skew}; until then, it keeps its machines and gets no others"
@@ -30,14 +29,6 @@ def findings(leases: Mapping[str, Obj]) -> Iterator[Finding]:
         remedy = f"install certificates from kaironctl certificate {node}, and restart its runtime and agent"
         yield WARNING, f"node {node} cannot live-migrate: {remedy}"
     yield from _differences(live)
-
-
-def _capabilities(lease: Obj) -> Obj:
-    try:
-        found = json.loads(annotation(lease, NAMES.ann_capabilities) or "{}")
-    except ValueError:
-        return {}
-    return found if isinstance(found, dict) else {}
 
 
 def _certificate(node: str, certificate: Obj) -> Iterator[Finding]:
@@ -79,6 +70,13 @@ def _differences(nodes: Mapping[str, Obj]) -> Iterator[Finding]:
                     f"node {node} lacks {', '.join(sorted(lost))} of CPU model {model}, "
                     "so running guests that have these features cannot migrate to it",
                 )
+    for node, offers in nodes.items():
+        if lost := {one for other in nodes.values() for one in cpu_controls.withheld_for(other, offers)}:
+            yield (
+                WARNING,
+                f"node {node} lacks the speculation controls {', '.join(sorted(lost))}, so guests on other nodes "
+                "boot without them, in order to migrate to it: update its microcode, its kernel and Kairon",
+            )
     trusted = {node: (offers.get("certificate") or {}).get("authorities") for node, offers in nodes.items()}
     trusting = {node: set(authorities) for node, authorities in trusted.items() if authorities}
     if trusting and not set.intersection(*trusting.values()):

@@ -5,7 +5,7 @@ import logging
 from dataclasses import replace
 from http import HTTPStatus
 
-from kairon.kinds import boot, disks, files
+from kairon.kinds import boot, cpu_controls, disks, files
 from kairon.kinds.machine import (
     Impossible,
     adopts_only,
@@ -24,7 +24,7 @@ from kairon.kinds.machine import (
     wanted,
 )
 from kairon.kinds.tables import MACHINE, NAMES, TEXTS, action, phase_of, ready_text, words
-from kairon.node import _uefi_variables, network
+from kairon.node import _uefi_variables, network, shared_cpu_controls
 from kairon.node._boot_volume import misplaced_format
 from kairon.node.bound_volumes import BoundVolumes
 from kairon.node.context import Context
@@ -71,6 +71,7 @@ _VM_FIELDS = (
     "machineType",
     "accelerator",
     "cpuVendor",
+    cpu_controls.FIELD,
     "firmware",
     boot.ONLY_VARIABLES,
     "pendingChanges",
@@ -405,6 +406,8 @@ class Machines:
 
     async def _call(self, machine: Obj, record: Record, verb: str) -> Record:
         runtime = self._context.runtime
+        if verb in ("create", "start"):
+            await shared_cpu_controls.update(self._context)
         if verb == "create":
             async with self._releasing:
                 pass  # the volumes of its last stay here may be in teardown
@@ -524,6 +527,7 @@ class Machines:
         if record.request:
             status |= {"machineType": record.machine_type or None, "accelerator": record.accelerator or None}
             status["cpuVendor"] = record.cpu_vendor or None
+            status[cpu_controls.FIELD] = list(record.cpu_controls) or None
             # It outlasts the VM, so that the next one gets the same model.
             status["cpuModel"] = record.cpu_model or None
             status["firmware"] = "uefi" if record.has_uefi else None

@@ -51,6 +51,7 @@ class Record:
     accelerator: str = ""
     tap_name: str = ""
     cpu_model: str = ""
+    cpu_controls: tuple[str, ...] = ()
     stall: str = ""
     forced_off: str = ""
     storage_error: str = ""
@@ -95,6 +96,7 @@ class Record:
             accelerator=str(now.get("accelerator") or ""),
             has_uefi=any(disk.get("kind") == "nvram" for disk in now.get("disks") or ()),
             cpu_model=str(now.get("cpu_model") or ""),
+            cpu_controls=tuple(now.get("cpu_controls") or ()),
         )
 
 
@@ -160,6 +162,10 @@ class Runtime:
         """Returns what the daemon offers for migrations and snapshots."""
         found: Obj = await self._call("GET", "/v1/runtime/capabilities")
         return found
+
+    async def withhold_cpu_controls(self, names: list[str]) -> None:
+        """Sets the speculation controls that guests do not get when they next boot."""
+        await self._call("PUT", "/v1/runtime/cpu-controls", {"withheld": names})
 
     async def all(self) -> list[Record]:
         """Returns every machine."""

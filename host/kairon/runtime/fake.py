@@ -281,12 +281,15 @@ class Fake:
 
     def __init__(self) -> None:
         self.faults = Faults()
+        self.cpu_controls = ["ibpb", "ssbd"]
+        self.withheld_cpu_controls: frozenset[str] = frozenset()
 
     def capabilities(self) -> dict[str, Any]:
         return {
             "apiVersion": "v1",
             "simulated": True,
             "machineTypes": ["fake"],
+            "cpuControls": self.cpu_controls,
             "features": [boot.UEFI],
             "migration": [
                 {
@@ -318,6 +321,8 @@ class Fake:
     ) -> Guest:
         if self.faults.now("start fails"):
             raise VmmFault("the machine cannot start (injected fault)")
+        if not tag:
+            machine.hardware.cpu_controls = [name for name in self.cpu_controls if name not in self.withheld_cpu_controls]
         saved = self._state(folder).get("saved", {})
         guest = self._guest(folder, changed, count=saved[tag] if tag else 0, saved=saved)
         guest.become("paused" if still else "running")

@@ -46,6 +46,8 @@ class Hardware(Strict):
     accelerator: str = ""
     machine_type: str = ""
     cpu_model: str = ""
+    # Chosen at each boot. An empty list is left out, because runtimes of 0.9.0 refuse a machine with this field.
+    cpu_controls: list[str] = Field(default_factory=list, exclude_if=lambda names: not names)
     uuid: str
     mac: str
     vcpus: int

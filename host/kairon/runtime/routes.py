@@ -52,6 +52,12 @@ class Expansion(Strict):
     size_bytes: Annotated[int, Field(ge=1, le=1 << 62)]
 
 
+class CpuControls(Strict):
+    """The speculation controls that booting guests do not get."""
+
+    withheld: list[str]
+
+
 class Fault(Strict):
     """What shall go wrong with simulated machines."""
 
@@ -153,6 +159,7 @@ class Routes:
             web.get("/readyz", _well),
             web.get("/metrics", self.metrics),
             web.get("/v1/runtime/capabilities", self.capabilities),
+            web.put("/v1/runtime/cpu-controls", self._withhold_cpu_controls),
             web.post("/v1/faults", self.faults),
             web.post("/v1/vms", self.create),
             web.get("/v1/vms", self.list),
@@ -166,6 +173,10 @@ class Routes:
 
     def _held(self, request: web.Request) -> Held:
         return self.machines.get(request.match_info["id"])
+
+    async def _withhold_cpu_controls(self, request: web.Request) -> web.Response:
+        self.machines.vmm.withheld_cpu_controls = frozenset(read(CpuControls, await body(request)).withheld)
+        return web.Response(status=204)
 
     async def capabilities(self, request: web.Request) -> web.Response:
         return web.json_response(

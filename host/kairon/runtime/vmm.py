@@ -148,6 +148,8 @@ class Vmm(Protocol):
     """Starts machines, and finds those that a former daemon started. `changed` is called for each new state."""
 
     backend: str
+    # The speculation controls that a booting guest does not get, because another node lacks them.
+    withheld_cpu_controls: frozenset[str]
 
     def capabilities(self) -> dict[str, Any]: ...
 

@@ -7,7 +7,7 @@ from ipaddress import ip_address
 
 import pytest
 
-from kairon.runtime.qemu import loopback
+from kairon.runtime.qemu import loopback, udp_replies
 from kairon.runtime.records import new
 from kairon.runtime.request import VmRequest, read
 
@@ -59,10 +59,28 @@ def test_options_and_fragments_hide_no_connection():
     assert not passes(frame("10.0.2.2", UDP, port=67, fragment=MORE_FRAGMENTS))
 
 
-def test_udp_replies_pass_only_from_forwarded_ports_to_clients_of_a_loopback_node():
-    reply = frame("10.0.2.2", UDP, source=FORWARDED, port=40000)
-    assert passes(reply) and passes(reply, udp_ports=range(5000, 6000))
-    assert passes(frame("10.0.2.2", UDP, fragment=185))
-    assert not passes(reply, node="192.0.2.7") and not passes(reply, udp_ports=())
-    assert not passes(frame("10.0.2.2", UDP, source=FORWARDED, port=8125))
-    assert not passes(frame("10.0.2.2", UDP, source=FORWARDED + 1, port=40000))
+def test_no_udp_header_for_the_loopback_interface_passes_the_filter():
+    assert not passes(frame("10.0.2.2", UDP, source=FORWARDED, port=40000))
+    assert not passes(frame("10.0.2.2", UDP, source=FORWARDED, port=40000, fragment=MORE_FRAGMENTS))
+    rest = frame("10.0.2.2", UDP, fragment=185)
+    assert passes(rest) and not passes(rest, node="192.0.2.7") and not passes(rest, udp_ports=())
+
+
+def test_a_guest_cannot_forge_the_request_of_a_client():
+    request = frame("10.0.2.15", UDP, source=40000, port=FORWARDED)
+    assert passes(request) and not passes(request[:26] + ip_address("10.0.2.2").packed + request[30:])
+
+
+def test_a_forwarded_udp_port_may_reply_only_to_its_recent_clients():
+    def may_reply(source, port):
+        return clients.expect(frame("10.0.2.2", UDP, source=source, port=port, options=bytes(4)))
+
+    now = 0
+    clients = udp_replies.Clients({FORWARDED, 53}, lambda: now)
+    clients.note(frame("10.0.2.15", UDP, source=40000, port=FORWARDED))
+    clients.note(frame("10.0.2.15", UDP, source=40000, port=7))
+    now = udp_replies.CLIENT_TIMEOUT_S
+    assert may_reply(FORWARDED, 40000)
+    assert not any((may_reply(FORWARDED, 40001), may_reply(53, 40000), may_reply(7, 40000)))
+    now += 1
+    assert not may_reply(FORWARDED, 40000)

@@ -251,6 +251,7 @@ spec:
                 pendingChanges: {type: array, items: {type: string}, description: "Edited fields that take effect only after the machine is stopped and started."}
                 machineType: {type: string, description: "QEMU machine type, which the target of a live migration must support."}
                 cpuModel: {type: string, description: "Guest CPU model, which the target of a migration must support. It is kept while the machine is stopped."}
+                cpuControls: {type: array, items: {type: string}, description: "Speculation controls that the guest got at its last boot, in addition to its CPU model. The target of a live migration must offer them."}
                 accelerator: {type: string, description: "QEMU accelerator: kvm or tcg. The target of a live migration must use the same one."}
                 firmware: {type: string, description: "uefi if the VM has that firmware, and otherwise absent."}
                 cpuVendor: {type: string, description: "Vendor of the host's CPU, which a guest sees with KVM. The target of a live migration must have the same one."}

@@ -9,7 +9,7 @@ from pathlib import Path
 from urllib.parse import unquote
 
 from kairon.runtime.errors import BadRequest
-from kairon.runtime.qemu import cpus, uefi
+from kairon.runtime.qemu import cpus, loopback, udp_replies, uefi
 from kairon.runtime.qemu.host import PROGRAM, Host, emulated_tsc_khz
 from kairon.runtime.records import Disk, Machine
 from kairon.runtime.request import Chap, Volume
@@ -39,7 +39,8 @@ def command(
     words = [PROGRAM, "-name", f"guest={_quoted(machine.request.name)}", "-uuid", hardware.uuid]
     words += ["-nodefaults", "-no-user-config", "-display", "none"]
     words += ["-sandbox", "on,obsolete=deny,elevateprivileges=deny,spawn=deny,resourcecontrol=deny"]
-    words += ["-accel", _accelerator(machine), "-cpu", cpus.option(hardware.cpu_model), "-rtc", "base=utc"]
+    cpu = cpus.option(hardware.cpu_model, hardware.cpu_controls)
+    words += ["-accel", _accelerator(machine), "-cpu", cpu, "-rtc", "base=utc"]
     words += _processors_and_memory(machine)
     words += _channels(folder)
     if hardware.machine_type != MICROVM:
@@ -53,7 +54,7 @@ def command(
         if (volume := _volumes(machine).get(key)) and volume.initiator_name:
             login["initiator-name"] = volume.initiator_name
         words += _disk(disk, key, _virtio(machine, "blk"), login)
-    words += _network(machine, host, link)
+    words += _network(machine, folder, host, link)
     words += _agents(machine, folder)
     words += ["-object", "rng-random,id=rng0,filename=/dev/urandom"]
     words += ["-device", f"{_virtio(machine, 'rng')},rng=rng0"]
@@ -222,15 +223,15 @@ def _disk(disk: Disk, key: str, driver: str, login: dict[str, str]) -> Iterator[
     yield from ("-device", json.dumps(device | ({"serial": disk.serial} if disk.serial else {})))
 
 
-def _network(machine: Machine, host: Host, link: tuple[int, ...]) -> Iterator[str]:
-    for backend in _network_backends(machine, host, link):
+def _network(machine: Machine, folder: Path, host: Host, link: tuple[int, ...]) -> Iterator[str]:
+    for backend in _network_backends(machine, folder, host, link):
         yield from ("-netdev", backend)
     card = f"{_virtio(machine, 'net')},id=nic0,netdev=net0,mac={machine.hardware.mac}"
     # Without a ROM for booting from the network, whose size would have to be the same on both ends.
     yield from ("-device", card if machine.request.sandbox else f"{card},romfile=")
 
 
-def _network_backends(machine: Machine, host: Host, link: tuple[int, ...]) -> Iterator[str]:
+def _network_backends(machine: Machine, folder: Path, host: Host, link: tuple[int, ...]) -> Iterator[str]:
     """The one that the card is connected to has the id net0."""
     sandbox = machine.request.sandbox
     if machine.tap_name:
@@ -243,7 +244,17 @@ def _network_backends(machine: Machine, host: Host, link: tuple[int, ...]) -> It
         yield f"user,id=net0{options}"
         return
     guest_end, host_end = link
-    yield f"socket,id=net0,fd={guest_end}"
+    if loopback.udp_reply_ports(machine, host.address):
+        # Hub 1 is on the guest's side of the filter, and hub 0 on libslirp's.
+        yield "hubport,id=net0,hubid=1"
+        yield f"socket,id=guest,fd={guest_end}"
+        yield "hubport,id=to-guest,hubid=1,netdev=guest"
+        for hub, direction in enumerate(("in", "out")):
+            qemu, runtime = map(_quoted, udp_replies.socket_paths(folder, direction))
+            yield f"dgram,id={direction},local.type=unix,local.path={qemu},remote.type=unix,remote.path={runtime}"
+            yield f"hubport,id=to-{direction},hubid={hub},netdev={direction}"
+    else:
+        yield f"socket,id=net0,fd={guest_end}"
     yield f"socket,id=filtered,fd={host_end}"
     yield f"user,id=user{options}"
     for name in ("filtered", "user"):

@@ -3,6 +3,7 @@
 import functools
 import json
 import subprocess
+from collections.abc import Sequence
 from typing import Any
 
 from kairon.runtime.errors import VmmFault
@@ -15,6 +16,8 @@ _V3_EXTRAS = ("aes", "pclmulqdq", "xsaveopt")
 _V3 = (*_V2, "abm", "avx", "avx2", "bmi1", "bmi2", "f16c", "fma", "movbe", "xsave", *_V3_EXTRAS)
 _V4 = (*_V3, "avx512bw", "avx512cd", "avx512dq", "avx512f", "avx512vl")
 _LEVELS = {"x86-64-v2": _V2, "x86-64-v3": _V3, "x86-64-v4": _V4}
+# Intel's and AMD's controls against Spectre v2, Speculative Store Bypass and MDS. Most models lack some of them.
+_CONTROLS = ("spec-ctrl", "stibp", "ssbd", "md-clear", "ibpb", "ibrs", "amd-stibp", "amd-ssbd", "virt-ssbd")
 _QUERIES = (
     {"execute": "qmp_capabilities"},
     {"execute": "query-cpu-definitions", "id": "models"},
@@ -32,9 +35,9 @@ def base(model: str) -> str:
     return _BASE if model in _LEVELS else model
 
 
-def option(model: str) -> str:
-    """The value of -cpu."""
-    return ",".join((base(model), *(f"{feature}=on" for feature in _LEVELS.get(model, ()))))
+def option(model: str, controls: Sequence[str] = ()) -> str:
+    """The value of -cpu for a model with these speculation controls."""
+    return ",".join((base(model), *(f"{feature}=on" for feature in (*_LEVELS.get(model, ()), *controls))))
 
 
 @functools.cache
@@ -63,6 +66,12 @@ def missing_features(program: str, accelerator: str, model: str) -> list[str]:
     return sorted(
         {name for row in rows if row["name"] == model for name in row.get("unavailable-features", ())}
     )
+
+
+def speculation_controls(program: str) -> list[str]:
+    """Returns the controls that KVM can give a guest on this host. Raises VmmFault."""
+    features = _query(program, "kvm")["host"]["model"]["props"]
+    return [name for name in _CONTROLS if features.get(name)]
 
 
 def supported(program: str, accelerator: str) -> list[str]:

@@ -6,10 +6,9 @@ them. That needs no privileges and no process besides QEMU, and it is no part of
 """
 
 import ctypes
-import itertools
 import socket
 import struct
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from ipaddress import IPv4Address, IPv6Address
 from typing import NamedTuple
@@ -24,8 +23,7 @@ _INDEX_BY_HEADER_LENGTH, _AND, _JUMP_IF_EQUAL, _RETURN = 0xB1, 0x54, 0x15, 0x06
 _DROP, _PASS = 0, 0xFFFFFFFF
 # Where the IP header begins in a frame.
 _IP = 14
-# A jump skips at most 255 instructions.
-_PORTS_PER_RULE = 200
+_GATEWAY = "10.0.2.2"
 
 
 class _Field(NamedTuple):
@@ -45,19 +43,24 @@ def _ipv4_to(address: str, mask: int = 0xFFFFFFFF) -> list[_Field]:
     return [_Field(_HALF, 12, (0x0800,)), _Field(_WORD, _IP + 16, (int(IPv4Address(address)),), mask)]
 
 
+def _ipv4_from(address: str) -> list[_Field]:
+    return [_Field(_HALF, 12, (0x0800,)), _Field(_WORD, _IP + 12, (int(IPv4Address(address)),))]
+
+
 def _ipv6_to(address: str, words: int) -> list[_Field]:
     prefix = struct.unpack("!4I", IPv6Address(address).packed)[:words]
     fields = [_Field(_WORD, _IP + 24 + 4 * number, (word,)) for number, word in enumerate(prefix)]
     return [_Field(_HALF, 12, (0x86DD,)), *fields]
 
 
-def _rules(reply_ports: list[int]) -> Iterator[_Rule]:
+def _rules(has_udp_replies: bool) -> Iterator[_Rule]:
     """The first rule that matches decides. The addresses are QEMU's defaults."""
-    gateway, broadcast = _ipv4_to("10.0.2.2"), _ipv4_to("255.255.255.255")
+    gateway, broadcast = _ipv4_to(_GATEWAY), _ipv4_to("255.255.255.255")
     icmp, tcp, udp = (_Field(_BYTE, _IP + 9, (protocol,)) for protocol in (1, 6, 17))
     unfragmented = _Field(_HALF, _IP + 6, (0,), 0x3FFF)
     first_fragment = _Field(_HALF, _IP + 6, (0,), 0x1FFF)
     dhcp = [udp, unfragmented, _Field(_INDEXED_HALF, _IP + 2, (67,))]
+    yield _DROP, _ipv4_from(_GATEWAY)  # udp_replies.py would take such a frame for a client's request
     yield _DROP, _ipv4_to("127.0.0.0", 0xFF000000)
     yield _DROP, _ipv4_to("0.0.0.0", 0xFF000000)
     yield _PASS, broadcast + dhcp
@@ -67,11 +70,8 @@ def _rules(reply_ports: list[int]) -> Iterator[_Rule]:
     # A forwarded port's clients on the loopback interface have the gateway's address, so only a bare SYN is dropped.
     no_bare_syn = _Field(_INDEXED_BYTE, _IP + 13, (0x00, 0x10, 0x12), 0x12)
     yield _PASS, [*gateway, tcp, unfragmented, no_bare_syn]
-    # The filter keeps no state, so a UDP reply is known by its ports. Linux gives clients those from 32768.
-    to_client = _Field(_INDEXED_HALF, _IP + 2, (0x8000,), 0x8000)
-    for ports in itertools.batched(reply_ports, _PORTS_PER_RULE, strict=False):
-        yield _PASS, [*gateway, udp, first_fragment, to_client, _Field(_INDEXED_HALF, _IP, ports)]
-    if reply_ports:
+    if has_udp_replies:
+        # The first fragment has the ports, and udp_replies.py decides on it.
         yield _DROP, [*gateway, first_fragment]
         yield _PASS, [*gateway, udp]  # later fragments cannot change the ports
     yield _DROP, gateway
@@ -94,9 +94,9 @@ def _compiled(verdict: int, fields: list[_Field]) -> list[_Instruction]:
     return code
 
 
-def _attach_filter(receiver: socket.socket, reply_ports: list[int]) -> None:
+def _attach_filter(receiver: socket.socket, rules: Iterable[_Rule]) -> None:
     code: list[_Instruction] = [(_INDEX_BY_HEADER_LENGTH, 0, 0, _IP)]
-    for verdict, fields in _rules(reply_ports):
+    for verdict, fields in rules:
         code += _compiled(verdict, fields)
     program = ctypes.create_string_buffer(b"".join(struct.pack("HBBI", *one) for one in code))
     description = struct.pack("HP", len(code), ctypes.addressof(program))
@@ -105,8 +105,23 @@ def _attach_filter(receiver: socket.socket, reply_ports: list[int]) -> None:
     except OSError as error:
         raise NotOffered(
             f"the kernel refuses the filter that keeps the guest from the loopback interface ({error.strerror}): "
-            "forward fewer UDP ports, or use --network tap"
+            "use --network tap"
         ) from None
+
+
+def pass_only_gateway_udp(receiver: socket.socket, *, from_gateway: bool) -> None:
+    """Drops every frame but those with a UDP header that come from the gateway, or go to it. Raises NotOffered."""
+    fields = _ipv4_from(_GATEWAY) if from_gateway else _ipv4_to(_GATEWAY)
+    fields += [_Field(_BYTE, _IP + 9, (socket.IPPROTO_UDP,)), _Field(_HALF, _IP + 6, (0,), 0x1FFF)]
+    has_ports = _Field(_INDEXED_HALF, _IP + 2, (0,), 0)
+    _attach_filter(receiver, [(_PASS, [*fields, has_ports]), (_DROP, [])])
+
+
+def udp_reply_ports(machine: Machine, address: str) -> set[int]:
+    """Returns the guest's forwarded UDP ports, if a node with this address has clients on its loopback interface."""
+    if not (address.startswith("127.") or address == "0.0.0.0"):
+        return set()
+    return {one.guest_port for one in machine.request.network.forwards if one.protocol == "udp"}
 
 
 @contextmanager
@@ -119,9 +134,11 @@ def filtered_link(machine: Machine, address: str) -> Iterator[tuple[int, ...]]:
     if machine.tap_name or (request.sandbox and not request.sandbox.egress):
         yield ()
         return
-    has_loopback_clients = address.startswith("127.") or address == "0.0.0.0"
-    udp_ports = {one.guest_port for one in request.network.forwards if one.protocol == "udp"}
+    has_udp_replies = bool(udp_reply_ports(machine, address))
     guest_end, host_end = socket.socketpair(socket.AF_UNIX, socket.SOCK_DGRAM)
     with guest_end, host_end:
-        _attach_filter(host_end, sorted(udp_ports) if has_loopback_clients else [])
+        _attach_filter(host_end, _rules(has_udp_replies))
+        if has_udp_replies:
+            # The hub floods each relayed reply, which must not return to the relay.
+            _attach_filter(guest_end, [(_DROP, _ipv4_to(_GATEWAY)), (_PASS, [])])
         yield guest_end.fileno(), host_end.fileno()

@@ -11,7 +11,7 @@ from typing import Any
 from kairon.kinds import files
 from kairon.runtime import bases, space
 from kairon.runtime.errors import Conflict, NotOffered, VmmFault, disk_faults
-from kairon.runtime.qemu import command, loopback, microvm, process, state_space, tls
+from kairon.runtime.qemu import command, loopback, microvm, process, state_space, tls, udp_replies
 from kairon.runtime.qemu.guest import Agent
 from kairon.runtime.qemu.host import Host, cpu_vendor
 from kairon.runtime.qemu.monitor import Monitor
@@ -54,6 +54,7 @@ class QemuGuest:
         self._watcher: asyncio.Task[None] | None = None
         self._storage = Storage(machine, self.monitor)
         self._storage_watcher: asyncio.Task[None] | None = None
+        self._udp_relay: asyncio.Task[None] | None = None
 
     @property
     def pid(self) -> int:
@@ -133,10 +134,16 @@ class QemuGuest:
                     self._storage_watcher = self._storage_watcher or asyncio.create_task(
                         self._storage.watch()
                     )
+                    self._relay_udp_replies()
                     return
             with suppress(TimeoutError):
                 await asyncio.wait_for(self.process.gone.wait(), 0.02)
         raise VmmFault(self.error or f"QEMU exited during startup: see {self.folder / 'qemu.log'}")
+
+    def _relay_udp_replies(self) -> None:
+        ports = loopback.udp_reply_ports(self.machine, self.host.address)
+        if ports and self._udp_relay is None:
+            self._udp_relay = asyncio.create_task(udp_replies.relay(self.folder, ports))
 
     async def _greet(self, socket: Path, limit_s: float) -> None:
         try:
@@ -153,6 +160,8 @@ class QemuGuest:
     def ended(self) -> None:
         """The process is gone."""
         words = self._crash or process.cause_of_exit(self.folder / "qemu.log", self.process.exit_code)
+        if self._udp_relay is not None:
+            self._udp_relay.cancel()
         self.stall = ""
         self.status = "stopped" if self._stopping or not words else "failed"
         self.error = words if self.status == "failed" else ""
@@ -287,7 +296,7 @@ class QemuGuest:
     async def disconnect(self) -> None:
         if self._transfer is not None:
             self._transfer.leave()
-        for watcher in (self._watcher, self._storage_watcher):
+        for watcher in (self._watcher, self._storage_watcher, self._udp_relay):
             if watcher is not None:
                 watcher.cancel()
         await self.monitor.close()

@@ -14,7 +14,10 @@ from kube32.system.disk import atomic_file
 
 # The proxy's addresses. A random one of them is hard to guess.
 _PROXY_NETWORK = "127.32"
-_PROXY_FORWARD = re.compile(rf"TCP\[HOST_FORWARD\] +\d+ +({re.escape(_PROXY_NETWORK)}\.\S+) +(\d+) ")
+_PROXY_SOCKET = re.compile(rf"TCP\[(\w+)\] +\d+ +({re.escape(_PROXY_NETWORK)}\.\S+) +(\d+) ")
+# Holds back the frames to the guest until it is deleted. Its interval is the longest possible, in microseconds.
+_HOLD = {"qom-type": "filter-buffer", "id": "proxy-hold", "netdev": "net0", "queue": "tx", "interval": 0xFFFFFFFF}
+_HOLD_POLL_S = 0.5
 _STATE_TIMEOUT_S = 600
 STATE = "state"
 
@@ -60,33 +63,60 @@ async def _completed(monitor: Monitor) -> None:
 
 
 async def connect(monitor: Monitor, port: int) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
-    """Connects to a guest's TCP port.
+    """Connects to a guest's TCP port. Raises VmmFault or OSError.
 
     QEMU forwards only from TCP ports, which cannot ask for a credential. So each connection gets a forward on a
-    random address, which is removed as soon as QEMU has accepted the connection.
+    random address, which is removed as soon as QEMU has accepted the connection. The guest receives nothing until it
+    is certain that no other process has connected meanwhile.
     """
     address = f"{_PROXY_NETWORK}.{secrets.randbelow(256)}.{secrets.randbelow(256)}"
+    own = socket.socket()
     try:
+        await monitor.give("object-add", dict(_HOLD))
         error = await _human(monitor, f"hostfwd_add tcp:{address}:0-:{port}")
-        own_port = dict(await _forwards(monitor)).get(address)
+        own_port = dict(await _proxy_sockets(monitor, "HOST_FORWARD")).get(address)
         if own_port is None:
             raise VmmFault(f"cannot forward port {port}: {error.strip()}")
-        reader, writer = await asyncio.open_connection(address, own_port)
-    finally:
-        # Its first command makes QEMU's main loop run, which accepts the connection.
+        own.setblocking(False)
+        await asyncio.get_running_loop().sock_connect(own, (address, own_port))
+        # Each command makes QEMU's main loop run, which accepts a waiting connection. Any others are reset.
+        await _remove_forwards(monitor)
+        accepted = (await _proxy_sockets(monitor, "SYN_SENT")).count((address, own_port))
+        if accepted != 1 or own.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR):
+            raise VmmFault(
+                f"another process on the node interfered with the proxy's connection to port {port}, "
+                "so the guest has received neither connection: retry, and look for a port scanner on the node"
+            )
+        await monitor.give("object-del", {"id": _HOLD["id"]})
+    except BaseException:
+        own.close()
         await close_forwards(monitor)
-    return reader, writer
+        raise
+    return await asyncio.open_connection(sock=own)
 
 
 async def close_forwards(monitor: Monitor) -> None:
-    """Removes the proxy's forwards. Open connections stay."""
-    for address, port in await _forwards(monitor):
+    """Cleans up after a failed or interrupted `connect`. Established connections stay.
+
+    QEMU cannot close a connection that it has accepted. The guest therefore stays cut off until libslirp gives up
+    the unverified ones, which takes 75 s.
+    """
+    await _remove_forwards(monitor)
+    if any(one["name"] == _HOLD["id"] for one in await monitor.ask("qom-list", path="/objects")):
+        while await _proxy_sockets(monitor, "SYN_SENT"):  # noqa: ASYNC110
+            await asyncio.sleep(_HOLD_POLL_S)
+        await monitor.give("object-del", {"id": _HOLD["id"]})
+
+
+async def _remove_forwards(monitor: Monitor) -> None:
+    for address, port in await _proxy_sockets(monitor, "HOST_FORWARD"):
         await _human(monitor, f"hostfwd_remove tcp:{address}:{port}")
 
 
-async def _forwards(monitor: Monitor) -> list[tuple[str, int]]:
-    table = await _human(monitor, "info usernet")
-    return [(address, int(port)) for address, port in _PROXY_FORWARD.findall(table)]
+async def _proxy_sockets(monitor: Monitor, state: str) -> list[tuple[str, int]]:
+    """Returns the local address and port of each of libslirp's sockets for the proxy that is in this state."""
+    rows = _PROXY_SOCKET.findall(await _human(monitor, "info usernet"))
+    return [(address, int(port)) for found, address, port in rows if found == state]
 
 
 async def _human(monitor: Monitor, line: str) -> str:

@@ -38,6 +38,23 @@ class Qemu:
         self._why_emulated = forced[host.accelerator] if host.accelerator else hosts.why_not_kvm()
         self._accelerator = "tcg" if self._why_emulated else "kvm"
         self._conversions = _conversion.Conversions(host.max_image_gib << 30)
+        self.withheld_cpu_controls: frozenset[str] = frozenset()
+
+    @functools.cached_property
+    def _cpu_controls(self) -> list[str]:
+        """The speculation controls of this host. Emulation has none."""
+        try:
+            return [] if self._why_emulated else cpus.speculation_controls(hosts.PROGRAM)
+        except VmmFault:
+            return []  # _cpu_models logs it
+
+    async def _choose_cpu_controls(self, machine: Machine, folder: Path) -> None:
+        """Gives a booting guest the current controls, unless a saved state depends on its earlier ones."""
+        offered = await asyncio.to_thread(lambda: self._cpu_controls)
+        withheld = () if machine.request.sandbox else self.withheld_cpu_controls  # a sandbox never migrates live
+        controls = [name for name in offered if name not in withheld]
+        if controls != machine.hardware.cpu_controls and not await self.saved(machine, folder):
+            machine.hardware.cpu_controls = controls
 
     @functools.cached_property
     def _cpu_models(self) -> list[str]:
@@ -83,6 +100,7 @@ class Qemu:
             # An emulated guest has the vendor of its CPU model.
             "cpuVendor": "" if self._why_emulated else hosts.cpu_vendor(),
             "missingCpuFeatures": {} if self._why_emulated else self._missing_cpu_features,
+            "cpuControls": self._cpu_controls,
             "address": self.host.address,
             "certificate": self.host.certificates and tls.describe(self.host.certificates),
         }
@@ -178,6 +196,7 @@ class Qemu:
         if changed_accelerator and not still and not await self.saved(machine, folder):
             await self._check_cpu_model(machine.hardware.cpu_model)
             self._use_accelerator(machine)
+        await self._choose_cpu_controls(machine, folder)
         await self._attach_image(machine)
         guest = QemuGuest(machine, folder, self.host, changed)
         await self._launch(guest, tag=tag, still=still)
@@ -259,6 +278,13 @@ class Qemu:
                 "choose a node with the same kairon-runtime --accelerator"
             )
         await self._check_cpu_model(hardware.cpu_model)
+        offered = await asyncio.to_thread(lambda: self._cpu_controls)
+        missing = [name for name in hardware.cpu_controls if name not in offered]
+        if missing and machine.wanted != "stopped":
+            raise NotOffered(
+                f"this node lacks the guest's speculation controls {', '.join(missing)}: "
+                "choose another node, or halt the machine before you migrate it"
+            )
         copies = await self._own_disks(machine, folder)
         self._check(machine)
         await self._attach_image(machine)

@@ -131,7 +131,7 @@ class Sandboxes:
                 f"machine {held.record.request.name} is not a sandbox, "
                 "and the HTTP proxy serves only sandboxes"
             )
-        reader, writer = await held.live.open_port(port)
+        reader, writer = await whole(held.live.open_port(port))
         socket = web.WebSocketResponse()
         with closing(writer):
             await socket.prepare(request)
