@@ -115,7 +115,9 @@ async def assert_the_proxy_connects(card, monitor):
 
 @pytest.mark.parametrize("recovers", [False, pytest.param(True, marks=pytest.mark.tier("nightly"))])
 @pytest.mark.timeout(600)
-async def test_another_process_does_not_reach_a_sandbox_through_the_proxys_port(tmp_path_factory, monkeypatch, recovers):
+async def test_another_process_does_not_reach_a_sandbox_through_the_proxys_port(
+    tmp_path_factory, monkeypatch, recovers
+):
     """The recovery takes 75 s, in which nothing computes."""
     loop, cleaning = asyncio.get_running_loop(), asyncio.Event()
     connect, clean_up = loop.sock_connect, microvm.close_forwards

@@ -13,7 +13,14 @@ from collections.abc import AsyncIterator
 
 from kairon.controller.snapshot_sources import omission_note, source_of, why_unusable
 from kairon.controller.view import View
-from kairon.kinds.machine import attached_volumes, has_guest_agent, has_own_disk, machine_of, may_write, wanted
+from kairon.kinds.machine import (
+    attached_volumes,
+    has_guest_agent,
+    has_own_disk,
+    machine_of,
+    may_write,
+    wanted,
+)
 from kairon.kinds.tables import NAMES, SNAPSHOT, TEXTS, VOLUME_SNAPSHOT, move, moved, phase_of, words
 from kube32.client.api import ApiError
 from kube32.client.finalizers import add_finalizer, remove_finalizer

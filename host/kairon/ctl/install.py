@@ -54,7 +54,9 @@ async def install(cluster: Cluster, storage: bool = False, cilium: bool = False)
     manifests = ["install.yaml", *["storage_rbac.yaml"] * storage, *["cilium_rbac.yaml"] * cilium]
     for obj in (obj for name in manifests for obj in read(name)):
         meta = obj["metadata"]
-        await cluster.client.apply(obj["kind"], obj, meta.get("namespace", ""), manager=agent_accounts.MANAGER)
+        await cluster.client.apply(
+            obj["kind"], obj, meta.get("namespace", ""), manager=agent_accounts.MANAGER
+        )
         print(f"{obj['kind']} {meta['name']} installed")
     if await agent_accounts.install_rules(cluster):
         print("ValidatingAdmissionPolicy kairon-agent installed")

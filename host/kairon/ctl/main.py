@@ -487,12 +487,19 @@ def evacuate(target: Target, node: str, wait: float) -> None:
 )
 @_wait
 @click.pass_obj
-def snapshot(target: Target, machine: str, name: str, class_name: str, wait: float, without_local_disk: bool) -> None:
+def snapshot(
+    target: Target, machine: str, name: str, class_name: str, wait: float, without_local_disk: bool
+) -> None:
     """Snapshot a machine's PVCs.
 
     The snapshot does not include the local disk or memory. Pause or halt a machine that has no guest agent.
     """
-    run(target, lambda cluster: snapshots.snapshot(cluster, machine, name, class_name, wait, without_local_disk=without_local_disk))
+    run(
+        target,
+        lambda cluster: snapshots.snapshot(
+            cluster, machine, name, class_name, wait, without_local_disk=without_local_disk
+        ),
+    )
 
 
 @main.command()

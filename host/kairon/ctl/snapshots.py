@@ -11,7 +11,15 @@ from kairon.kinds.tables import RESTORE, SNAPSHOT, phase_of, words
 from kube32.client.objects import Obj, Resource, status_of
 
 
-async def snapshot(cluster: Cluster, machine: str, name: str, class_name: str, wait_s: float, *, without_local_disk: bool = False) -> int:
+async def snapshot(
+    cluster: Cluster,
+    machine: str,
+    name: str,
+    class_name: str,
+    wait_s: float,
+    *,
+    without_local_disk: bool = False,
+) -> int:
     """Saves the volumes of a machine."""
     found = await cluster.machine(machine)
     if not attached_volumes(found):

@@ -172,7 +172,9 @@ class Relay:
         ticket = request.headers.get("Authorization", "").removeprefix("Ticket ")
         digest = hashlib.sha256(ticket.encode(errors="replace")).hexdigest()
         if machine is not None and node_of(machine) != self._context.node and _ticket_key(machine, digest):
-            return False  # the request is refused anyway, and only the machine's own node may remove the ticket
+            return (
+                False  # the request is refused anyway, and only the machine's own node may remove the ticket
+            )
         if machine is not None and await self._use(MACHINE, machine, digest):
             return False
         if not await self._use("Node", await self._context.client.get("Node", self._context.node), digest):

@@ -322,7 +322,9 @@ class Fake:
         if self.faults.now("start fails"):
             raise VmmFault("the machine cannot start (injected fault)")
         if not tag:
-            machine.hardware.cpu_controls = [name for name in self.cpu_controls if name not in self.withheld_cpu_controls]
+            machine.hardware.cpu_controls = [
+                name for name in self.cpu_controls if name not in self.withheld_cpu_controls
+            ]
         saved = self._state(folder).get("saved", {})
         guest = self._guest(folder, changed, count=saved[tag] if tag else 0, saved=saved)
         guest.become("paused" if still else "running")

@@ -357,15 +357,24 @@ def _supported(backend: str, endpoint: str, reason: str) -> dict[str, Any]:
     }
 
 
+def _is_written(proof: Proof, folder: Path) -> bool:
+    path = Path(proof.path)
+    if path.parent != folder or not path.name.startswith(records.PROOF_PREFIX) or not proof.content:
+        return False
+    try:
+        return path.read_text(encoding="ascii") == proof.content
+    except OSError, UnicodeError:
+        return False
+
+
 def _check_proofs(offer: Offer) -> None:
-    for volume, proof in offer.proofs.items():
-        try:
-            there = Path(proof.path).read_text(encoding="ascii")
-        except OSError, UnicodeError:
-            there = ""
-        if there != proof.content:
-            where = Path(proof.path).parent
+    """Raises NotOffered unless the source has written beside each volume. It could otherwise name any file here."""
+    for disk in offer.hardware.disks:
+        if disk.kind != "volume" or disk.is_iscsi:
+            continue
+        where, proof = Path(disk.path).parent, offer.proofs.get(disk.name)
+        if proof is None or not _is_written(proof, where):
             raise NotOffered(
-                f"volume {volume} is not shared: {where} is not the same directory on both nodes; "
+                f"volume {disk.name} is not shared: {where} is not the same directory on both nodes; "
                 "mount the same shared storage at that path on both"
             )

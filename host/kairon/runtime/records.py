@@ -14,6 +14,7 @@ from kairon.kinds import files
 from kairon.runtime.errors import RuntimeFault
 from kairon.runtime.request import Limits, Strict, VmRequest, wrong
 
+PROOF_PREFIX = ".kairon-"
 FILE = "vm.json"
 # QEMU allows 31 characters in the name of a block node, five of which are our prefix.
 _LONGEST_KEY = 26
@@ -153,7 +154,9 @@ class Machine(BaseModel):
         """For each volume a file beside its disk, by which the target of a live migration sees that it is the same."""
         volumes = [disk for disk in self.hardware.disks if disk.kind == "volume" and not disk.is_iscsi]
         key = self.hardware.key
-        return {disk.name: Path(disk.path).with_name(f".kairon-{self.id}-{key(disk)}") for disk in volumes}
+        return {
+            disk.name: Path(disk.path).with_name(f"{PROOF_PREFIX}{self.id}-{key(disk)}") for disk in volumes
+        }
 
     def remove_proofs(self) -> None:
         """After a migration, however it ended."""

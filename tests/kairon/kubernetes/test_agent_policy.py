@@ -64,7 +64,11 @@ def attach(client, name, node, volume):
 
 async def bind_volumes(admin):
     for node in "ab":
-        spec = {"capacity": {"storage": "1Mi"}, "accessModes": ["ReadWriteOnce"], "hostPath": {"path": "/none"}}
+        spec = {
+            "capacity": {"storage": "1Mi"},
+            "accessModes": ["ReadWriteOnce"],
+            "hostPath": {"path": "/none"},
+        }
         await create(admin, PERSISTENT_VOLUME, f"/pv-{node}", spec=spec)
         await patch(admin, CLAIM, f"default/of-{node}", {"spec": {"volumeName": f"pv-{node}"}})
         await patch(admin, CLAIM, f"default/of-{node}", {"status": {"phase": "Bound"}})
@@ -74,7 +78,9 @@ async def test_agents_are_limited_to_their_nodes_and_released_credentials_are_re
     async with AsyncExitStack() as stack:
         kubernetes = stack.enter_context(Kubernetes(tmp_path / "k", ports=own_port))
         key = kubernetes.folder / pki.SERVER_FILE
-        kubernetes.start_controllers("--controllers=serviceaccount-token", f"--service-account-private-key-file={key}")
+        kubernetes.start_controllers(
+            "--controllers=serviceaccount-token", f"--service-account-private-key-file={key}"
+        )
 
         def client_of(kubeconfig):
             client, _ = connect(kubeconfig)

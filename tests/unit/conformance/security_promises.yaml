@@ -120,6 +120,13 @@ Threat model:
   that restricts egress denies the pod's outbound calls:
     tests:
       - tests/unit/bridge/test_egress.py::test_egress_rules_close_new_and_running_pods
+  modify only its own node:
+    tests:
+      - tests/unit/kairon/test_agent_rights.py
+      - tests/kairon/kubernetes/test_agent_policy.py
+  No other process on the node reaches a sandbox:
+    tests:
+      - tests/kairon/test_loopback_ports.py::test_another_process_does_not_reach_a_sandbox_through_the_proxys_port
   The runtime's API needs a token:
     tests:
       - tests/unit/kairon/test_runtime.py::test_a_runtime_without_options_has_a_lasting_token_that_guards_every_route
@@ -131,6 +138,7 @@ Threat model:
     tests:
       - tests/kairon/test_machines.py::test_a_guest_reaches_other_hosts_but_not_its_nodes_loopback
       - tests/unit/kairon/test_loopback.py::test_only_addresses_that_lead_to_the_loopback_interface_are_dropped
+      - tests/kairon/test_loopback_ports.py::test_a_forwarded_udp_port_reaches_its_client_and_no_other_local_port
   is filtered, does not start, or loses its network link:
     tests:
       - tests/kairon/test_machines.py::test_a_guest_opens_no_connection_while_its_link_is_down

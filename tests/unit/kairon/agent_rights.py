@@ -93,7 +93,9 @@ async def populate(admin):
         await create(admin, MACHINE, f"default/on-{node}", status, spec=spec, **annotated(TICKET))
         status = {"phase": "Running", "sourceNode": node, "targetNode": "z"}
         await create(admin, MIGRATION, f"default/from-{node}", status, spec={"machineName": f"on-{node}"})
-    await create(admin, MACHINE, "default/left-a", {"nodeName": "a", "runtimeID": "1"}, spec={"nodeName": "b"})
+    await create(
+        admin, MACHINE, "default/left-a", {"nodeName": "a", "runtimeID": "1"}, spec={"nodeName": "b"}
+    )
     status = {"phase": "Succeeded", "sourceNode": "a", "targetNode": "b"}
     await create(admin, MIGRATION, "default/over", status, spec={"machineName": "left-a"})
 
@@ -126,5 +128,7 @@ async def check(agent):
 async def shared_token(admin, node):
     """Creates the Secret that `kaironctl certificate` of 0.9.0 created, and returns its name."""
     name, account = f"kairon-node-{node}", annotated("kubernetes.io/service-account.name", "kairon")
-    await create(admin, "Secret", f"kairon-system/{name}", type="kubernetes.io/service-account-token", **account)
+    await create(
+        admin, "Secret", f"kairon-system/{name}", type="kubernetes.io/service-account-token", **account
+    )
     return name

@@ -54,7 +54,9 @@ class Node:
             f"http://{self.daemon.listen.partition(':')[0]}:{self.daemon.port}", self.daemon.root / "token"
         )
         size = {"cpu": "8", "memory": "16Gi", "pods": "0"}
-        self.agent = Agent(await self.world.client_of(self.name), runtime, self.options, Registration({}, size))
+        self.agent = Agent(
+            await self.world.client_of(self.name), runtime, self.options, Registration({}, size)
+        )
         self.world.agents[self.name] = self.agent
         await self.agent.start()
         await self.world.told_of(self.name)

@@ -11,6 +11,9 @@ from kairon.ctl.cluster import Cluster
 from kairon.ctl.errors import CtlError
 from kairon.ctl.install import install
 from kairon.kinds.tables import MACHINE, MIGRATION
+from kairon.runtime import migrations, records
+from kairon.runtime.errors import NotOffered
+from kairon.runtime.request import VmRequest, read
 from kube32.client.api import ApiError
 
 pytestmark = pytest.mark.tier("medium")
@@ -88,3 +91,31 @@ async def test_an_agent_cannot_run_commands_in_the_guests_of_another_node(tmp_pa
         assert not (await world.client.get(MACHINE, "web", "default"))["metadata"].get("annotations")
     finally:
         await world.close()
+
+
+@pytest.mark.parametrize("forgery", ["no proof", "empty proof", "proof elsewhere", "known file"])
+def test_the_source_of_a_migration_cannot_name_a_file_that_only_the_target_has(tmp_path, forgery):
+    def check(path=None, content="1"):
+        proofs = {"data": migrations.Proof(path=str(path), content=content)} if path else {}
+        offer = migrations.Offer(
+            request=record.request, hardware=record.hardware, wanted="running", proofs=proofs
+        )
+        migrations._check_proofs(offer)
+
+    private = tmp_path / "private"
+    private.mkdir()
+    for file in (tmp_path / ".kairon-1", private / "known", private / ".kairon-shared"):
+        file.write_text("1")
+    record = records.new(read(VmRequest, {"name": "web", "kernel": "vmlinuz"}), "qemu")
+    record.hardware.disks = [
+        records.Disk(name="data", kind="volume", path=str(private / "disk"), format="raw")
+    ]
+    check(private / ".kairon-shared")
+    forged = {
+        "no proof": (),
+        "empty proof": (private / ".kairon-absent", ""),
+        "proof elsewhere": (tmp_path / ".kairon-1",),
+        "known file": (private / "known",),
+    }
+    with pytest.raises(NotOffered, match="volume data is not shared"):
+        check(*forged[forgery])

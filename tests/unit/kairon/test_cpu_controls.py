@@ -58,7 +58,8 @@ async def test_a_guest_gets_the_shared_controls_and_never_loses_one_while_it_run
 
 async def test_doctor_names_the_node_that_costs_a_control_until_it_is_deleted(live):
     leases = {
-        node: await live.world.client.get("Lease", f"kairon-node-{node}", NAMES.system_namespace) for node in "ab"
+        node: await live.world.client.get("Lease", f"kairon-node-{node}", NAMES.system_namespace)
+        for node in "ab"
     }
     ((_, text),) = findings(leases)
     assert text.startswith("node b lacks the speculation controls ssbd,")

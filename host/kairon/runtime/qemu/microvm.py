@@ -16,7 +16,13 @@ from kube32.system.disk import atomic_file
 _PROXY_NETWORK = "127.32"
 _PROXY_SOCKET = re.compile(rf"TCP\[(\w+)\] +\d+ +({re.escape(_PROXY_NETWORK)}\.\S+) +(\d+) ")
 # Holds back the frames to the guest until it is deleted. Its interval is the longest possible, in microseconds.
-_HOLD = {"qom-type": "filter-buffer", "id": "proxy-hold", "netdev": "net0", "queue": "tx", "interval": 0xFFFFFFFF}
+_HOLD = {
+    "qom-type": "filter-buffer",
+    "id": "proxy-hold",
+    "netdev": "net0",
+    "queue": "tx",
+    "interval": 0xFFFFFFFF,
+}
 _HOLD_POLL_S = 0.5
 _STATE_TIMEOUT_S = 600
 STATE = "state"

@@ -51,7 +51,9 @@ class Qemu:
     async def _choose_cpu_controls(self, machine: Machine, folder: Path) -> None:
         """Gives a booting guest the current controls, unless a saved state depends on its earlier ones."""
         offered = await asyncio.to_thread(lambda: self._cpu_controls)
-        withheld = () if machine.request.sandbox else self.withheld_cpu_controls  # a sandbox never migrates live
+        withheld = (
+            () if machine.request.sandbox else self.withheld_cpu_controls
+        )  # a sandbox never migrates live
         controls = [name for name in offered if name not in withheld]
         if controls != machine.hardware.cpu_controls and not await self.saved(machine, folder):
             machine.hardware.cpu_controls = controls

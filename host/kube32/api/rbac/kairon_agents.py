@@ -155,7 +155,10 @@ _RULES = {
     ("", "Node"): (_allows_node, "may only register its own Node and report its state"),
     ("coordination.k8s.io", "Lease"): (_allows_lease, "may write only the Leases of its own node"),
     ("", "Event"): (_allows_event, "may write only the Events of its own node"),
-    (_GROUP, "Machine"): (_allows_machine, "may only report on the Machines of its own node, and hand them over"),
+    (_GROUP, "Machine"): (
+        _allows_machine,
+        "may only report on the Machines of its own node, and hand them over",
+    ),
     (_GROUP, "MachineMigration"): (
         _allows_migration,
         "may only report on the live migrations that its own node is sending",
