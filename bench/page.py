@@ -1,6 +1,7 @@
 """Bench "page": what the page of the README's thermostat costs the firmware, counted by callgrind."""
 
 import asyncio
+import hmac
 import shutil
 import statistics
 import time
@@ -43,15 +44,30 @@ class _Browser:
 
     session: aiohttp.ClientSession
     url: str
-    credential: bytes = PASSWORD.encode()
+    key: bytes = PASSWORD.encode()
+    nonce: str = ""
     received: int = 0
 
+    def _mac(self, message: bytes) -> bytes:
+        return hmac.new(self.key, message, "sha256").hexdigest().encode()
+
+    async def log_in(self) -> None:
+        self.key = self._mac(await self.ask("login"))
+
     async def ask(self, operation: str) -> bytes:
-        method, body = ("POST", self.credential) if operation else ("GET", None)
-        async with self.session.request(method, f"{self.url}?{operation}", data=body) as response:
+        if not operation:
+            return await self._send("GET", "")
+        nonce, self.nonce = self.nonce, ""
+        nonce = nonce or (await self._send("POST", "nonce")).decode()
+        query = f"{operation}&nonce={nonce}"
+        return await self._send("POST", query, self._mac(f"{query}\n".encode()))
+
+    async def _send(self, method: str, query: str, body: bytes | None = None) -> bytes:
+        async with self.session.request(method, f"{self.url}?{query}", data=body) as response:
             if not response.ok:
                 raise BenchFailed(f"the page responded with status {response.status}")
             data = await response.read()
+        self.nonce = response.headers.get("Next-Nonce", self.nonce)
         self.received += len(data) + sum(len(b": ".join(header) + b"\r\n") for header in response.raw_headers)
         return data
 
@@ -85,7 +101,7 @@ async def run() -> Path:
             ) as session:
                 browser = _Browser(session, url)
                 await asyncio.sleep(REFRESH_S)
-                browser.credential = await browser.ask("login")
+                await browser.log_in()
                 await browser.load()
                 report.add("size of the first load", browser.received, "B", aim=LOAD_AIM_BYTES)
                 await _count(report, browser, callgrind, node.popen.pid)

@@ -4,7 +4,7 @@
 
 Each examples/NAME/NAME.c becomes NAME.wasm beside it, or in DIR. The headers in runtime/ come from the contract.
 The name driver-X stands for firmware/modules/drivers/X.c, rules-engine and rules-engine-large for the two builds of
-firmware/modules/rules, project-page for firmware/modules/page, and stand-in for firmware/modules/stand-in.
+firmware/modules/rules, project-page and page-signer for firmware/modules/page, and stand-in for firmware/modules/stand-in.
 Their modules are written to the packages kube32.contract, kube32.rules, kube32.page and kube32.testing.cabled.
 """
 
@@ -20,6 +20,7 @@ from kube32.contract import devices
 from kube32.contract.hardware import latin1_columns
 from kube32.model.rule_reasons import Note
 from kube32.page import format as page_format
+from kube32.python.builder import source as micropython
 from kube32.rules import format as rules_format
 from kube32.sdk.compilers import c_compiler
 from kube32.sdk.rendering import C_HEADER, bindings
@@ -39,8 +40,10 @@ DRIVERS = {f"driver-{name}": name for name in devices.DRIVERS}
 RULES, LARGE_RULES = "rules-engine", "rules-engine-large"
 # tests/unit/rules/test_module.py checks that the stack is enough, and that the data fits the pod's limit.
 RULES_LINK = (*LINK[:-1], "stack-size=528", "--compress-relocations", "--export=__heap_base")
-PAGE_LINK = (*LINK[:-1], "stack-size=896", "--compress-relocations", "--export=__heap_base")
-PAGE = "project-page"
+STAND_IN_LINK = (*LINK[:-1], "stack-size=896", "--compress-relocations", "--export=__heap_base")
+# The page's deepest calls, which filter a report and check a login, take 560 bytes. Its data must fit FIXED_BYTES.
+PAGE_LINK = (*LINK[:-1], "stack-size=608", "--compress-relocations", "--export=__heap_base")
+PAGE, SIGNER = "project-page", "page-signer"
 STAND_IN = "stand-in"
 
 
@@ -68,6 +71,15 @@ def font_header() -> str:
     return f"static const unsigned char font[] = {{{', '.join(map(str, columns))}}};\n"
 
 
+def unpack_sha256(folder: Path) -> Path:
+    """Writes the SHA-256 of MicroPython's source archive, which is in the public domain. Returns its C file."""
+    for path, content in micropython.files_of(micropython.archive(), ["lib/crypto-algorithms/"]).items():
+        (folder / Path(path).name).write_bytes(content)
+    # The modules have no C library.
+    (folder / "stdlib.h").write_text("#include <stdint.h>\n#define memset __builtin_memset\n")
+    return folder / "sha256.c"
+
+
 def build(wanted: list[str], out: Path | None = None) -> dict[str, Path]:
     """Compiles the named examples; gives the modules' paths. SystemExit with one line when it cannot."""
     made: dict[str, Path] = {}
@@ -86,7 +98,7 @@ def build(wanted: list[str], out: Path | None = None) -> dict[str, Path]:
                 home = Path(devices.__file__).with_name("drivers")
             if name == STAND_IN:
                 source, home = MODULES / STAND_IN / f"{STAND_IN}.c", Path(cabled.__file__).parent
-                options, link = ["-Oz"], PAGE_LINK
+                options, link = ["-Oz"], STAND_IN_LINK
             made[name] = (out or home) / f"{source.stem}.wasm"
             if name in (RULES, LARGE_RULES):
                 source, link = MODULES / "rules" / "main.c", RULES_LINK
@@ -100,9 +112,13 @@ def build(wanted: list[str], out: Path | None = None) -> dict[str, Path]:
                     ["-Os", *macros(vars(page_format))],
                 )
                 made[name] = (out or Path(page_format.__file__).parent) / "page.wasm"
+            if name == SIGNER:
+                source, link, options = MODULES / "page" / "signer.c", PAGE_LINK, ["-Oz"]
+                made[name] = (out or Path(page_format.__file__).parent) / "signer.wasm"
             try:
+                libraries = [unpack_sha256(Path(folder))] if name in (PAGE, SIGNER) else []
                 c_compiler().build(
-                    [source],
+                    [source, *libraries],
                     made[name],
                     [Path(folder), MODULES / "include"],
                     ["-Werror", *options],
@@ -126,7 +142,7 @@ def main() -> None:
         help="output directory (default: the example's folder, or kube32/contract/drivers for a driver)",
     )
     arguments = parser.parse_args()
-    known = [*names(), *DRIVERS, RULES, LARGE_RULES, PAGE, STAND_IN]
+    known = [*names(), *DRIVERS, RULES, LARGE_RULES, PAGE, SIGNER, STAND_IN]
     unknown = sorted(set(arguments.names) - set(known))
     if unknown:
         parser.error(f"no such example: {', '.join(unknown)}; choose from {', '.join(known)}")

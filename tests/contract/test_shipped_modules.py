@@ -6,6 +6,7 @@ import subprocess
 import pytest
 
 from kube32.contract.devices import driver_module
+from kube32.page.bundle import signer
 from kube32.page.module import prebuilt
 from kube32.rules import objects
 from kube32.sdk.compilers import c_compiler
@@ -14,7 +15,12 @@ from tests.conftest import ROOT
 
 BUILD = runpy.run_path(str(ROOT / "examples/build.py"))
 DRIVERS = BUILD["DRIVERS"]
-OTHERS = {BUILD["RULES"]: objects.module, BUILD["PAGE"]: prebuilt, BUILD["STAND_IN"]: stand_ins.module}
+OTHERS = {
+    BUILD["RULES"]: objects.module,
+    BUILD["PAGE"]: prebuilt,
+    BUILD["SIGNER"]: signer,
+    BUILD["STAND_IN"]: stand_ins.module,
+}
 
 
 @pytest.fixture(scope="module", autouse=True)

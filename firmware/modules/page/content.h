@@ -28,7 +28,7 @@ typedef struct {
 
 static Header content;
 // Holds the request, and then each response of a Device or the rules.
-static char buffer[BUFFER_BYTES];
+static _Alignas(uint64_t) char buffer[BUFFER_BYTES];
 
 // C has no memory.init, so module.py puts it in the place of this memory.copy.
 __attribute__((noinline, weak)) void read_content(void *into, uint32_t at, uint32_t length) {

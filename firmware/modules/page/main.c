@@ -1,9 +1,10 @@
 // The pod that serves a project's page, and records its history.
 //
 // A GET of any path returns the page. Everything else is a POST whose query names the operation, and whose
-// first line is the credential. docs/internals/rules.md lists the operations.
+// first line is the signature. docs/internals/rules.md lists the operations.
 #include "access.h"
 #include "history.h"
+#include "nonces.h"
 #include "privacy.h"
 
 static void set_header(const char *name, const char *value) {
@@ -69,17 +70,47 @@ static int32_t answer_state(Text body) {
     return 200;
 }
 
-static int32_t answer_login(Text password) {
+static int32_t answer_nonce(void) {
+    begin_text(200);
+    k32_resp_write(buffer, issue_nonce(buffer));
+    return 200;
+}
+
+// The client can sign the request again with a new nonce.
+static int32_t answer_stale(void) {
+    begin_text(401);
+    answer_text("stale");
+    return 401;
+}
+
+// The response names a new nonce, which spares the client a request.
+static void accept_nonce(uint32_t count) {
+    static const char name[] = "Next-Nonce";
+    use_nonce(count);
+    k32_resp_header(name, sizeof name - 1, scratch.mac, issue_nonce(scratch.mac));
+}
+
+static int32_t answer_login(const Signed *request, uint32_t count) {
     const uint32_t wait_s = seconds_until_next_guess();
     if (wait_s) {
         begin_text(429);
         answer_number(wait_s);
         return 429;
     }
-    if (!log_in(password))
+    if (!log_in(request))
         return begin_text(401);
+    accept_nonce(count);
     begin_text(200);
-    k32_resp_write(session.key, KEY_CHARS);
+    k32_resp_write(session.salt, SALT_CHARS);
+    return 200;
+}
+
+// For open pages of 0.9.0, which send their key and would then send the password. Another version makes them
+// reload.
+static int32_t answer_other_version(void) {
+    const uint32_t version = ~content.version;
+    begin(200, CONTENT_TYPE);
+    k32_resp_write(&version, sizeof version);
     return 200;
 }
 
@@ -116,36 +147,60 @@ static int has_own_type(Text headers) {
     return 0;
 }
 
-// `parameter` is "at=TIME", with the time of the tap on the pod's clock, or empty. A time far ahead is from
-// before a restart or a freeze of this pod.
-static int is_late(Text parameter) {
-    if (!parameter.length)
+// The value's `at` is null if the query lacks the parameter.
+static Text parameter_of(Text query, const char *name) {
+    while (query.length) {
+        Text value = cut(&query, '&');
+        if (text_is(cut(&value, '='), name))
+            return value;
+    }
+    return (Text){0, 0};
+}
+
+// The parameter "at" is the time of the tap on the pod's clock. A time far ahead is from before a restart or
+// a freeze of this pod.
+static int is_late(Text query) {
+    const Text time = parameter_of(query, "at");
+    if (!time.at)
         return 0;
-    const int64_t at = text_is(cut(&parameter, '='), "at") ? thousandths_of(parameter) : NO_VALUE;
+    const int64_t at = thousandths_of(time);
     return at == NO_VALUE || __builtin_llabs(k32_time_ms() - at / 1000) > COMMAND_MS;
 }
 
-static int32_t answer_operation(Text query, Text body) {
-    const Text operation = cut(&query, '&');
-    const Text credential = cut(&body, '\n');
+static int32_t answer_operation(Request request) {
+    Text body = request.body, parameters = request.query;
+    const Text operation = cut(&parameters, '&'), first_line = cut(&body, '\n');
     const int is_login = text_is(operation, "login"), is_command = text_is(operation, "command");
     const int is_start = text_is(operation, "start"), is_stop = text_is(operation, "stop");
+    const int is_state = text_is(operation, "state"), is_history = text_is(operation, "history");
     if (content.is_public && (is_login || is_command || is_start || is_stop))
         return begin_text(403);
-    if (is_login)
-        return answer_login(credential);
+    if (text_is(operation, "nonce"))
+        return answer_nonce();
+    const int is_trusted = is_from_cluster(request.headers, first_line);
     if (text_is(operation, "import"))
-        return begin_text(is_pod_uid(credential) && advance() && import_series(body) ? 200 : 403);
-    const int is_history = text_is(operation, "history");
-    if (!(content.is_public || is_session_key(credential) || (is_history && is_pod_uid(credential))))
-        return begin_text(401);
-    if (is_late(query))
+        return begin_text(is_trusted && advance() && import_series(body) ? 200 : 403);
+    if (!content.is_public && !(is_history && is_trusted)) {
+        const Signed signed_request = {request.query, first_line, body};
+        const Text nonce = parameter_of(parameters, "nonce");
+        if (!nonce.at)
+            return is_state && first_line.length == SALT_CHARS ? answer_other_version() : begin_text(401);
+        const uint32_t count = fresh_count(nonce);
+        if (!count)
+            return answer_stale();
+        if (is_login)
+            return answer_login(&signed_request, count);
+        if (!is_signed_with_key(&signed_request))
+            return begin_text(401);
+        accept_nonce(count);
+    }
+    if (is_late(parameters))
         return begin_text(408);
     if (is_command)
         return answer_command(body);
     if (is_start || is_stop)
         return answer_sequence(is_start ? "/start" : "/stop", body);
-    if (text_is(operation, "state"))
+    if (is_state)
         return answer_state(body);
     if (text_is(operation, "project"))
         return answer_file("text/plain", content.project);
@@ -169,6 +224,7 @@ K32_EXPORT("k32_init") int32_t k32_init(void) {
 }
 
 K32_EXPORT("k32_restored") int32_t k32_restored(void) {
+    revoke_nonces();
     resume_history();
     return 0;
 }
@@ -184,7 +240,7 @@ K32_EXPORT("k32_tick") int32_t k32_tick(uint32_t argument) {
 }
 
 K32_EXPORT("k32_alloc") char *k32_alloc(uint32_t size) {
-    return size <= sizeof buffer ? buffer : 0;
+    return size <= MAX_REQUEST_BYTES ? buffer : 0;
 }
 
 K32_EXPORT("k32_handle") int32_t k32_handle(uint32_t block, uint32_t length) {
@@ -193,5 +249,5 @@ K32_EXPORT("k32_handle") int32_t k32_handle(uint32_t block, uint32_t length) {
         return answer_file("text/html; charset=utf-8", content.html);
     if (!text_is(request.method, "POST") || !has_own_type(request.headers))
         return begin_text(403);
-    return answer_operation(request.query, request.body);
+    return answer_operation(request);
 }

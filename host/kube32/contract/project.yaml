@@ -53,6 +53,12 @@ fields:
         port: {type: integer, minimum: 30000, maximum: 32767, description: Its NodePort. By default the cluster chooses one.}
         node: {type: string, description: Its node. The default is that of the Devices.}
         history: {type: array, items: {type: string}, description: "What it plots, each as DEVICE or DEVICE.READING."}
+  hosts:
+    description: The public host names under which a browser may reach the program and a public page, such as shed.fritz.box.
+    anyOf: &names [{type: string}, {type: array, maxItems: 8, items: {type: string}}]
+  origins:
+    description: The other sites whose pages may call the program, such as http://panel.local:8123. A * stands for every site.
+    anyOf: *names
   callbacks: {enum: [wait, interrupt], description: Whether a callback of Timer or Pin.irq waits for a Python handler or runs during its sleeps.}
   layout:
     description: How the page and the web UI show a Device, number, flag or sequence. A key is NAME, or NAME.READING for one of its rows.

@@ -30,12 +30,18 @@ def html_of(project: str) -> str:
     return Template(_read("phone.html")).substitute(
         project=html.escape(project),
         content_type=CONTENT_TYPE,
+        signer=base64.b64encode(signer()).decode(),
         icon=f"data:image/svg+xml,{quote(_read('icon.svg'))}",
         script=script,
         script_hash=_hash(script),
         style=style,
         style_hash=_hash(style),
     )
+
+
+def signer() -> bytes:
+    """The module that signs requests in the browser, compiled from firmware/modules/page/signer.c."""
+    return Path(__file__).with_name("signer.wasm").read_bytes()
 
 
 def script_hash() -> str:

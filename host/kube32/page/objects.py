@@ -87,9 +87,14 @@ def deployment(content: module.Content, node: str, password: Password | None, se
     return {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": metadata, "spec": spec}
 
 
-def service(project: str, port: int | None) -> Obj:
-    """With the port 0, the cluster chooses a NodePort. With None, there is none."""
+def service(project: str, port: int | None, hosts: tuple[str, ...]) -> Obj:
+    """With the port 0, the cluster chooses a NodePort. With None, there is none.
+
+    `hosts` are the public names under which browsers may reach the page.
+    """
     found = _service(project, name_for(project), _selector(project))
+    if hosts:
+        found["metadata"]["annotations"] = {NAMES.ann_allowed_hosts: ",".join(hosts)}
     if port is not None:
         found["spec"]["type"] = "NodePort"
     if port:

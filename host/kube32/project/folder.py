@@ -8,6 +8,7 @@ from kube32.console.findings import Findings, Place
 from kube32.formats.user_files import read_once
 from kube32.model.objects import name_of
 from kube32.project import (
+    browser_settings,
     build_settings,
     device_file,
     device_project,
@@ -86,6 +87,7 @@ def collect(
     with findings.tolerated():
         if DEVICES in used:
             _add_page(wanted, files)
+    _add_browser_settings(wanted, files)
     if secrets is None:
         with findings.tolerated():
             _add_secrets(wanted, source / project_secrets.FILE)
@@ -135,6 +137,24 @@ def _add_page(wanted: Wanted, files: ProjectFiles) -> None:
         wanted.page.zone = str(wanted.zone or "")
     if not wanted.findings.error_count:
         content.check_names(wanted)
+
+
+def _add_browser_settings(wanted: Wanted, files: ProjectFiles) -> None:
+    found = browser_settings.read(files, wanted.findings)
+    services = project_program.services_of(wanted.program) if wanted.program else []
+    if wanted.program:
+        wanted.program.browsers = found
+        browser_settings.protect(services, found)
+    if wanted.page:
+        wanted.page.hosts = found.hosts
+    if services or wanted.findings.error_count:
+        return
+    if found.origins:
+        problem = "origins has no effect, because the project has no program with a Service; remove it"
+        wanted.findings.add(files.settings["origins"].place.warning(problem))
+    if found.hosts and not wanted.page:
+        problem = "hosts has no effect, because the project has neither a page nor a program with a Service; remove it"
+        wanted.findings.add(files.settings["hosts"].place.warning(problem))
 
 
 def _add_secrets(wanted: Wanted, file: Path) -> None:

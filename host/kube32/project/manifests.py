@@ -10,7 +10,7 @@ from kube32.formats.wasm_module import ModuleInfo
 from kube32.model import topics
 from kube32.model.hardware.requests import request_of
 from kube32.model.images import module_of
-from kube32.model.objects import Obj, containers
+from kube32.model.objects import Obj, containers, labels_of, spec_of
 from kube32.model.sockets import has_sockets, host_ports
 from kube32.project.modules import Needs, needs_of
 
@@ -188,6 +188,12 @@ def add_claim(pod: Obj, name: str) -> None:
     volumes = pod["spec"].setdefault("volumes", [])
     if not any("persistentVolumeClaim" in volume or NAMES.volume_sd in volume for volume in volumes):
         volumes.append({"name": "files", "persistentVolumeClaim": {"claimName": name}})
+
+
+def selects(service: Obj, pod: Obj) -> bool:
+    """Whether a Service selects a pod or a template. Neither needs to be valid."""
+    selector = spec_of(service).get("selector")
+    return isinstance(selector, dict) and bool(selector) and selector.items() <= labels_of(pod).items()
 
 
 def expose(objects: list[Obj], pod: Obj, name: str, port: int) -> None:

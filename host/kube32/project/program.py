@@ -1,6 +1,6 @@
 """A project's program, and the objects that run it. Nothing here contacts a cluster."""
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import TYPE_CHECKING, Protocol
 
@@ -11,9 +11,10 @@ from kube32.formats.wasm_module import ModuleInfo
 from kube32.model.footprint import memory_limit, reserved_bytes
 from kube32.model.names import is_dns_label
 from kube32.model.objects import Obj, annotation, labels_of, name_of
-from kube32.project import device_file, drivers, manifests, memory
+from kube32.project import browser_settings, device_file, drivers, manifests, memory
 from kube32.project import socket_settings as project_socket_settings
 from kube32.project import sockets as project_sockets
+from kube32.project.browser_settings import BrowserSettings
 from kube32.project.files import MANIFEST
 from kube32.project.modules import check_name, needs_of, read_module, saves_at_stop
 from kube32.project.socket_settings import SocketSettings
@@ -72,6 +73,7 @@ class Program:
     """Whether no manifest has named its objects."""
     sockets: project_sockets.Grant | None = None
     """None if it needs no socket, or is a Device's driver."""
+    browsers: BrowserSettings = field(default_factory=BrowserSettings)
 
     @property
     def minimum(self) -> MinimumMemory:
@@ -179,7 +181,18 @@ def fill(program: Program) -> None:
     """Makes the objects run the module, with what it needs and with the flags."""
     if program.script:
         program.script.fill(program)
-        return
+    else:
+        _fill_compiled(program)
+    browser_settings.protect(services_of(program), program.browsers)
+
+
+def services_of(program: Program) -> list[Obj]:
+    """The Services among the program's objects that select its pod."""
+    pod = manifests.pod_of(program.main) or {}
+    return [obj for obj in program.objects if obj["kind"] == "Service" and manifests.selects(obj, pod)]
+
+
+def _fill_compiled(program: Program) -> None:
     pod = manifests.pod_of(program.main)
     if pod is None:
         drivers.run_module(program.main, program.name, program.info.digest, program.flags)

@@ -30,6 +30,7 @@ from tests.e2e.support.page import (
 from tests.e2e.support.projects import DEPLOYMENTS, House, switch
 from tests.e2e.support.ui import shown
 from tests.support.entities import APPLIANCE
+from tests.support.page_requests import signed
 
 SETPOINT, HEATER, AIR = row("setpoint", "value"), row("heater", "on"), row("air", "temperature_c")
 PLOT = '[data-series="air.temperature_c"]'
@@ -230,10 +231,11 @@ async def test_another_site_can_neither_operate_nor_frame_the_page(house, tmp_pa
             text=f'<iframe src="{phone.url}" onload="loaded = true"></iframe>', content_type="text/html"
         )
 
-    body = f'{phone.key}\nsetpoint\n{{"action":"set","value":9}}'
-    request = {"method": "POST", "headers": {"Content-Type": CONTENT_TYPE}, "body": body}
+    nonce = phone.request("POST", "/?nonce")[1]
+    query, body = signed(phone.key, "command", nonce, b'setpoint\n{"action":"set","value":9}')
+    request = {"method": "POST", "headers": {"Content-Type": CONTENT_TYPE}, "body": body.decode()}
     sends = [
-        f"fetch('{phone.url}?command', {json.dumps(request | {'mode': mode})}).catch(() => null)"
+        f"fetch('{phone.url}?{query}', {json.dumps(request | {'mode': mode})}).catch(() => null)"
         for mode in ("cors", "no-cors")
     ]
     async with RawTestServer(other_page) as site, browser(tmp_path / "profile") as page:

@@ -54,18 +54,19 @@ def test_the_history_and_the_named_outputs_survive_an_update(tmp_path, control_p
 
         check(series)
         house.cluster.cli("deploy", str(tmp_path / "pond"))
+        phone.wait(house.cluster).log_in()
         chip, *outputs = series
         # A page follows the order of the driver's source, and one of 0.6.0 the alphabet.
         check([chip, *reversed(outputs)] if commit == "1ae0a7d3" else series)
 
 
-def test_a_page_of_0_6_0_keeps_its_history_and_its_login(tmp_path):
+def test_a_page_of_0_6_0_keeps_its_history(tmp_path):
     """That release plotted the probe's voltage, which a new page leaves out."""
     facts = unpack("1ae0a7d3-probe", tmp_path, "simulator")
     with upgraded(tmp_path, "simulator", facts, "bed") as (house, phone):
-        phone.wait(house.cluster)
+        assert phone.wait(house.cluster).history().means[0][0] == OLD_VALUE
         for outcome in ("configured", "unchanged"):
             assert f"bed-page {outcome}" in house.cluster.cli("deploy", str(tmp_path / "bed"))
-            history = phone.wait(house.cluster).history()
+            history = phone.wait(house.cluster).log_in().history()
             assert [series["reading"] for series in history.legend["series"]] == ["voltage_v", "moisture_pct"]
             assert history.means[0][0] == OLD_VALUE

@@ -14,6 +14,7 @@ from kube32.page.history import History
 from tests.conftest import ROOT
 from tests.e2e.support.desk import CORE
 from tests.patience import PATIENCE_S
+from tests.support.page_requests import mac, signed
 
 PASSWORD = "warm enough"
 HEATER_PIN = 15
@@ -48,7 +49,9 @@ def import_a_day(house, phone, series_count=1):
     history = phone.history()
     history = replace(history, means=[day] * len(history.means))
     for body in history.imports_for(history.legend["series"])[:series_count]:
-        assert phone.ask("import", body, pod["metadata"]["uid"])[0] == 200
+        path = f"{CORE}/pods/{pod['metadata']['name']}/proxy/?import"
+        first_line = f"{pod['metadata']['uid']}\n".encode()
+        assert house.cluster.http("POST", path, first_line + body, {"Content-Type": CONTENT_TYPE})[0] == 200
 
 
 class Phone:
@@ -66,17 +69,26 @@ class Phone:
                 return 0, b""
 
     def ask(self, operation, rest=b"", credential=None):
-        first = self.key if credential is None else credential
-        return self.request("POST", f"/?{operation}", f"{first}\n".encode() + rest)
+        key = self.key if credential is None else credential
+        while True:
+            status, nonce = self.request("POST", "/?nonce") if key else (404, b"")
+            if status in (401, 404):  # a stored page of 0.9.0 takes the credential as text
+                return self.request("POST", f"/?{operation}", f"{key}\n".encode() + rest)
+            if status != 200:
+                return status, nonce
+            query, body = signed(key, operation, nonce, rest)
+            if (response := self.request("POST", f"/?{query}", body)) != (401, b"stale"):
+                return response
 
     def wait(self, cluster):
         cluster.until("the page is served", lambda: self.request("GET", "/")[0] == 200)
         return self
 
     def log_in(self, password=PASSWORD):
-        status, key = self.ask("login", credential=password)
-        assert status == 200, key
-        self.key = key.decode()
+        status, salt = self.ask("login", credential=password)
+        assert status == 200, salt
+        is_stored_page = self.request("POST", "/?nonce")[0] == 401
+        self.key = salt.decode() if is_stored_page else mac(password, salt)
         return self
 
     def command(self, device, **action):

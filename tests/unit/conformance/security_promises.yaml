@@ -146,6 +146,11 @@ Threat model:
     tests:
       - tests/kairon/test_sandboxes.py::test_outbound_connections_need_egress
       - tests/kairon/test_sandboxes.py::test_the_proxy_serves_concurrent_requests_to_listed_ports_only
+  cannot operate a Device or a deployed program:
+    scenarios: [ingress/cross-site-commands, ingress/allowed-origins]
+    tests:
+      - tests/unit/project/test_browser_settings.py
+      - tests/e2e/cli/test_other_sites.py::test_another_site_cannot_operate_a_route_but_its_link_works_after_a_click
   needs a password, unless it is public and read-only:
     tests:
       - tests/unit/page/test_module.py::test_nothing_is_served_without_the_key
@@ -212,6 +217,16 @@ Sockets:
       - tests/unit/api/subresources/test_socket_review.py::test_a_node_refuses_the_ports_of_kube32_at_its_other_addresses
 
 Project pages:
+  A listener learns neither the password nor the key, and cannot replay a request:
+    tests:
+      - tests/unit/page/test_signatures.py
+      - tests/e2e/cli/test_other_sites.py::test_a_browser_logs_in_under_a_vpns_name_without_sending_a_secret
+  a browser reaches a public page only under local or listed host names:
+    scenarios: [ingress/rebound-page, ingress/allowed-hosts]
+  can neither read a private page's history nor replace any:
+    scenarios: [access/viewer, reach/page-of-another-namespace]
+    tests:
+      - tests/unit/page/test_signatures.py::test_the_pods_uid_does_not_give_an_outside_client_the_history
   After five wrong passwords, the page accepts one attempt every 30 s:
     tests:
       - tests/unit/page/test_module.py::test_guesses_are_limited_without_locking_out_open_pages

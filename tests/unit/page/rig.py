@@ -6,6 +6,7 @@ import struct
 from functools import cache
 
 import wasmtime
+from tests.support.page_requests import mac, signed
 
 from kube32.page import module, objects
 from kube32.page.format import CONTENT_TYPE, MAX_SERIES, SAMPLE_MS
@@ -70,14 +71,23 @@ class Rig:
         assert self.memory[self.limit :] == bytes(len(self.memory) - self.limit)
         return self.status
 
+    def send(self, query, body=b"", content_type=CONTENT_TYPE, headers=""):
+        return self.request(f"POST /?{query}\nContent-Type: {content_type}\n{headers}\n".encode() + body)
+
+    def sign(self, operation, key, rest=b""):
+        """The query and the body of a request with a new nonce."""
+        assert self.send("nonce") == 200
+        return signed(key, operation, self.body, rest)
+
     def post(self, operation, credential="", rest=b"", content_type=CONTENT_TYPE):
-        return self.request(
-            f"POST /?{operation}\nContent-Type: {content_type}\n\n{credential}\n".encode() + rest
-        )
+        """It signs the request, unless the credential is the pod's UID or is missing."""
+        if credential == UID or not (credential or operation == "login"):
+            return self.send(operation, f"{credential}\n".encode() + rest, content_type)
+        return self.send(*self.sign(operation, credential, rest), content_type)
 
     def log_in(self):
         assert self.post("login", self.env["PAGE_PASSWORD"]) == 200
-        return self.body.decode()
+        return mac(self.env["PAGE_PASSWORD"], self.body)
 
     def run(self, minutes, tick_ms=SAMPLE_MS):
         for _ in range(round(minutes * 60_000 / tick_ms)):

@@ -31,7 +31,7 @@ def test_it_fits_its_budgets_with_a_full_history():
     for operation in ("project", "state", "history"):
         assert rig.post(operation, key) == 200
         loaded += len(rig.body)
-    assert loaded < 30_000, "10 KB are left for the descriptions and reports of a large project"
+    assert loaded < 32_500, "7.5 KB are left for the descriptions and reports of a large project"
 
 
 @pytest.mark.parametrize("operation", ["project", "state", "history", "command", "other"])
@@ -39,7 +39,15 @@ def test_nothing_is_served_without_the_key(operation):
     rig = Rig()
     assert rig.post(operation, "\0" * 32, ON) == 401
     key = rig.log_in()
-    for wrong in ("", PASSWORD, key[:-1], key * 2, key[:-1] + "z", *[UID] * (operation != "history")):
+    for wrong in (
+        "",
+        PASSWORD,
+        key[:-1],
+        key * 2,
+        key[:-1] + "z",
+        rig.saved[:32].decode(),
+        *[UID] * (operation != "history"),
+    ):
         assert (rig.post(operation, wrong, ON), rig.body) == (401, b"")
     assert not rig.calls
 

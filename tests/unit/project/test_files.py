@@ -54,6 +54,8 @@ FIELDS = {
     "files": ("[a.txt]", "Deployment"),
     "page": ("public", "app-page"),
     "layout": ("{}", "Deployment"),
+    "hosts": ("[shed.fritz.box]", '"kube32.io/allowed-hosts": "shed.fritz.box"'),
+    "origins": ("[https://a.example]", '"kube32.io/allowed-origins": "self,https://a.example"'),
     "callbacks": ("wait", "CALLBACKS"),
     "broker": ("cluster", "Deployment"),
     "defaults": ("0.8.0", "Deployment"),
@@ -93,6 +95,8 @@ def test_each_field_works_without_devices(tmp_path, field):
     value, effect = FIELDS[field]
     code = "from machine import Timer\nTimer(period=100, callback=print)"
     files = {"devices.yaml": f"{field}: {value}", "main.py": code, "a.txt": ""}
+    if field in ("hosts", "origins"):
+        files["main.py"] = "from kube32 import route\nroute('/')(print)"
     if field == "build":
         del files["main.py"]
     assert effect in json.dumps(list(printed(tmp_path / "app", files).values()), indent=1)

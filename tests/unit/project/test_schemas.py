@@ -34,6 +34,8 @@ httpPort: 80
 build: {sources: src/*.c, exclude: [a], include: b, defines: {A: 1, B: }, flags: -O2, linkFlags: [-lm], stack: 4Ki}
 sockets: 4
 tlsSessions: 1
+hosts: [shed.fritz.box]
+origins: "*"
 page: {public: true, port: 30080, history: [garden.lawn]}
 layout: {gate: {label: Gate, group: Yard, hidden: false, confirm: true}}
 devices:

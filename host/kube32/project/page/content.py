@@ -18,6 +18,7 @@ from kube32.page import objects
 from kube32.page.format import MAX_DEVICES, MAX_SERIES, NAME_BYTES, PASSWORD_VARIABLE
 from kube32.page.module import Content
 from kube32.project import secrets
+from kube32.project.browser_settings import ANY
 from kube32.project.page import privacy
 from kube32.project.page import series as page_series
 from kube32.project.page.layout import Layout
@@ -55,7 +56,9 @@ class Page:
     def manifests(self) -> list[Obj]:
         """The Deployment is the last."""
         for_rules = [objects.rules_service(self.project, rules_of(self.summary))] if self.summary else []
-        return [*for_rules, objects.service(self.project, self.settings.port), self.deployment()]
+        # A site that points its own name at the node has no key, so a password makes every name safe.
+        hosts = self.settings.hosts if self.settings.is_public else (ANY,)
+        return [*for_rules, objects.service(self.project, self.settings.port, hosts), self.deployment()]
 
     def deployment(self) -> Obj:
         """It changes with any Device's spec, so a plan need not know what the new driver will describe."""

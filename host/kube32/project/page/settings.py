@@ -39,6 +39,7 @@ class PageSettings:
     history: list[str] | None = None
     zone: str = ""
     password: Password | None = None
+    hosts: tuple[str, ...] = ()
 
 
 def read(files: ProjectFiles, errors: Errors = FIRST_ERROR) -> PageSettings | None:

@@ -3,7 +3,8 @@
 from kube32.console.errors import UserError
 from kube32.contract import CONSTANTS, NAMES
 from kube32.model import event_streams
-from kube32.model.objects import Obj, annotation, labels_of, spec_of
+from kube32.model.objects import Obj, annotation
+from kube32.project import manifests
 from kube32.python.program import Program
 
 
@@ -11,7 +12,7 @@ def annotate(objects: list[Obj], pod: Obj, program: Program) -> None:
     """Adds them to the streams of each Service that selects the pod. Raises UserError if none does."""
     if not program.needs.streams:
         return
-    services = [obj for obj in objects if obj["kind"] == "Service" and _selects(obj, pod)]
+    services = [obj for obj in objects if obj["kind"] == "Service" and manifests.selects(obj, pod)]
     if not services:
         raise UserError(
             "stream() needs a Service that selects the pod: add one to pod.yaml", 1, file=program.file
@@ -27,8 +28,3 @@ def annotate(objects: list[Obj], pod: Obj, program: Program) -> None:
             )
         metadata = service.setdefault("metadata", {})
         metadata["annotations"] = {**(metadata.get("annotations") or {}), NAMES.ann_event_stream: value}
-
-
-def _selects(service: Obj, pod: Obj) -> bool:
-    selector = spec_of(service).get("selector")
-    return isinstance(selector, dict) and bool(selector) and selector.items() <= labels_of(pod).items()
