@@ -396,12 +396,12 @@ async def awaited_replies(s: Session) -> None:
     await check("sent again while asking", False, send, ask)
     await pod.expect("close", ((_CLOSE, 1), 0))
 
-    await _connected(pod, 1, peer)
+    links = [await _connected(pod, id_, peer) for id_ in (1, 2)]  # a dropped link would be closed
     await check("a stream", False, ((_STATUS, 1, _STREAM), _WRITABLE), send, ask)
-    await _connected(pod, 2, peer)
     await check("a request beside it", True, ((_SEND, 2, "a"), 1), ((_RECV, 2, Out(4)), Errors.AGAIN))
     await pods.force_freeze(s, "client", node)
     await pod.expect("after a forced freeze", ((_RECV, 2, Out(4)), Errors.CONNRESET), ask)
+    s.expect("what the stream's peer has received", await _read(s, links[0][0], 1), b"a")
 
 
 async def _ends(s: Session, reader: asyncio.StreamReader) -> None:
