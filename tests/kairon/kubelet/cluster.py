@@ -160,7 +160,7 @@ def cluster(folder, archives):
             f"address add {API_ADDRESS}/32 dev lo",
         )
         kubernetes = Kubernetes(folder / "control", flags=flags, ports=iter((443, 2379, 2380)).__next__)
-        kubernetes.authority.server_pair(folder, ["127.0.0.1", API_ADDRESS])
+        kubernetes.authority.server_pair(folder, ["127.0.0.1", API_ADDRESS, "kubernetes"])
         cleanup.enter_context(kubernetes)
         kubernetes.start_controllers(f"--controllers={CONTROLLERS}", "--node-monitor-grace-period=10m")
         found = Cluster(folder, kubernetes, cleanup)
