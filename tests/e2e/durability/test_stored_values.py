@@ -53,18 +53,19 @@ PROJECT = {
         from kube32 import route, state
 
         saved, memory = state.load(0), 0
-        log = open("log.txt", "a")
+        open("log.txt", "a").close()
 
         @route("/")
         def index(request):
-            log.flush()
-            return {"state": saved, "memory": memory, "file": open("log.txt").read()}
+            with open("log.txt") as log:
+                return {"state": saved, "memory": memory, "file": log.read()}
 
         @route("/add/<times>")
         def add(request, times):
             global saved, memory
             memory += 1
-            log.write(str(memory))
+            with open("log.txt", "a") as log:
+                log.write(str(memory))
             for _ in range(int(times)):
                 saved += 1
                 is_durable = state.save(saved)
@@ -143,6 +144,9 @@ class Site(House):
         )
         self.expected["memory"] = 0
 
+    def _wait_until_gone(self, *pods):
+        self.cluster.until("the pods are gone", lambda: self.items(f"{CORE}/pods").keys().isdisjoint(pods))
+
     def _add(self, times):
         """Returns whether the last save is durable."""
         self.expected["state"] += times
@@ -211,15 +215,19 @@ class Site(House):
     def delete_and_create_elsewhere(self):
         devices = self.cluster.get("devices", *KEEPERS)["items"]
         self.cluster.kubectl("delete", "devices", *KEEPERS)
-        self.wait(f"{CORE}/pods", lambda pods: len(pods["items"]) == 2)
+        self._wait_until_gone(*(f"{name}-driver" for name in KEEPERS))
         for device in devices:
             device["spec"]["nodeName"] = other(node_of(device))
         self.cluster.kubectl("create", "-f", "-", stdin=self._manifests(*devices))
         self.lit.discard("relay")
 
     def delete_and_deploy(self):
+        pods = [
+            pod_of(self.cluster, "shed")["metadata"]["name"],
+            *(f"{name}-driver" for name in self.items(DEVICES)),
+        ]
         self.cluster.kubectl("delete", "devices,deployments", "--all")
-        self.wait(f"{CORE}/pods", lambda pods: not pods["items"])
+        self._wait_until_gone(*pods)
         self.lit, self.expected["memory"] = set(), 0
         self._deploy(self.chance.choice(NODES))
 
@@ -242,7 +250,6 @@ class Site(House):
         """The control plane is replaced by an empty one. Its outputs start off."""
         cluster, file = self.cluster, str(self.cluster.folder / "shed.backup")
         cluster.until("the program's state is durable", lambda: ask(cluster, "shed", "durable")[0])
-        ask(cluster, "shed")  # this flushes the file
         self.lit = {name for name in self.lit if self._node_of(name) != "control"}
         cluster.cli("backup", "create", file)
         cluster.processes["control"].stop()

@@ -46,5 +46,6 @@ class Setpoint:
         return shown()
 
     def remove(self):
+        self.set(0)  # the next Device of this name starts with it
         self.house.must("DELETE", f"{DEVICES}/{NAME}")
         poll("its pod is gone", lambda: self.house.api("GET", f"{CORE}/pods/{NAME}-driver")[0] == 404)
