@@ -26,7 +26,7 @@ _POLICY_KINDS = {
 
 async def _apply(cluster: Cluster, objects: list[Obj]) -> None:
     for obj in objects:
-        kind = _POLICY_KINDS.get(obj["kind"], obj["kind"])
+        kind = _POLICY_KINDS.get(obj["kind"]) or str(obj["kind"])
         await cluster.client.apply(kind, obj, namespace_of(obj), manager=MANAGER)
 
 

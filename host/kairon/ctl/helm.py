@@ -1,4 +1,4 @@
-"""kaironctl chart: writes the Helm chart. CRDs, users' roles, the agents' policy and alerts are those of `kaironctl install`."""
+"""kaironctl chart: writes the Helm chart. It shares CRDs, roles, policy and alerts with `kaironctl install`."""
 
 import shutil
 import tempfile
