@@ -105,5 +105,6 @@ MachineNetworkPolicy.cilium:
 MachineSnapshot:
   machineName: kinds/machine.py:machine_of
   volumeSnapshotClassName: controller/snapshots.py:_one
+  withoutLocalDisk: controller/snapshots.py:_check_local_disk
 MachineSnapshotRestore:
   snapshotName storageClassName storageSize targetClaimName volumeName: controller/restores.py:_make

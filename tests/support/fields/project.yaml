@@ -9,6 +9,7 @@ devices:
   broker callbacks defaults files storage: project/python/settings.py:read
   build: project/files.py:BUILD
   connect httpPort listen sockets tlsSessions: project/socket_settings.py:read
+  hosts origins: project/browser_settings.py:read
   page: project/page/settings.py:_FIELD
   layout: project/page/layout.py:_FIELD
 devices.build:
