@@ -4,8 +4,9 @@
 
 Each examples/NAME/NAME.c becomes NAME.wasm beside it, or in DIR. The headers in runtime/ come from the contract.
 The name driver-X stands for firmware/modules/drivers/X.c, rules-engine and rules-engine-large for the two builds of
-firmware/modules/rules, project-page and page-signer for firmware/modules/page, and stand-in for firmware/modules/stand-in.
-Their modules are written to the packages kube32.contract, kube32.rules, kube32.page and kube32.testing.cabled.
+firmware/modules/rules, project-page and page-signer for firmware/modules/page, and stand-in for
+firmware/modules/stand-in. Their modules are written to the packages kube32.contract, kube32.rules, kube32.page and
+kube32.testing.cabled. The page's two modules need MicroPython's source archive, which is downloaded once.
 """
 
 import argparse
