@@ -158,6 +158,7 @@ async::Task<void> NodeReporter::keep(net::Server &server) {
         const bool had_card = has_card(options_);
         const bool reported = co_await report_in_turn();
         if (reported) {
+            states_.is_reported |= !has_changed_.is_set();
             tell_news();
             co_await async::within(node_.loop, limits::node_status_ms, changed(server, was_full, had_card));
         } else {

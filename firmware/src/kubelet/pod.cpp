@@ -2,6 +2,7 @@
 #include "pod.hpp"
 
 #include "roster.hpp"
+#include "saved_states.hpp"
 #include "words.hpp"
 
 #include "kube32/async/wait_for.hpp"
@@ -500,6 +501,13 @@ async::Task<void> PodWorker::delete_gracefully(int64_t grace_s) {
         }
     }
     co_await stop_now(uint64_t(std::max<int64_t>(grace_s, 0)) * 1000);
+    // The control plane copies only the saved state that a Node lists when it places the next pod.
+    constexpr uint32_t listing_wait_ms = 5000, listing_poll_ms = 50;
+    const SavedStates *states = node_.surroundings.saved_states();
+    const uint64_t until_ms = node_.loop.now_ms() + listing_wait_ms;
+    while (states != nullptr && !states->is_reported && node_.loop.now_ms() < until_ms) {
+        co_await node_.loop.sleep(listing_poll_ms);
+    }
     co_await remove_object();
 }
 

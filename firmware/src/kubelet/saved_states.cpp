@@ -288,6 +288,7 @@ void SavedStates::list() {
     text += text.empty() ? "" : "]";
     if (text != listing_) {
         listing_ = std::move(text);
+        is_reported = false;
         on_listing_.set();
     }
 }

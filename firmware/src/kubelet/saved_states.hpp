@@ -42,6 +42,8 @@ class SavedStates {
     bool is_empty() const { return count_ == 0; }
     // The Node's volumesInUse as JSON; empty if it has no entries.
     const std::string &listing() const { return listing_; }
+    // Whether the Node has the present listing. The node's reporter sets it.
+    bool is_reported = true;
     // Deletes the state of workloads that have not existed for a while.
     async::Task<void> collect(client::Api &api, const Registry &pods);
 
