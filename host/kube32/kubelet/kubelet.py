@@ -55,7 +55,7 @@ from kube32.kubelet.pods.worker import PodWorker
 from kube32.kubelet.state.node_services import CallService, NodeServices
 from kube32.kubelet.state.saved_states import SavedStates
 from kube32.model.footprint import pool_overhead
-from kube32.model.objects import Obj, key_of, spec_of, uid_of, version_of
+from kube32.model.objects import Obj, key_of, spec_of, status_of, uid_of, version_of
 from kube32.system.clocks import boot_seconds
 from kube32.wasm import ChannelHub, Engine, Heap, interp_mops
 
@@ -276,8 +276,12 @@ class Kubelet:
             saved_states=self._states,
             deliver_locally=self.registry.deliver_own,
             lacks_broker=lambda: self.lacks_broker() or not self._lease.fresh(),
+            has_listed_states=self._has_listed_states,
             has_free_slot=lambda: sum(w.holds_slot for w in self.registry.all()) < self._options.pods,
         )
+
+    def _has_listed_states(self) -> bool:
+        return (status_of(self._node_status.node).get("volumesInUse") or []) == self._states.listing()
 
     async def _collect_states(self) -> None:
         await self.ready.wait()

@@ -28,6 +28,7 @@ from kube32.net.callers import is_foreign
 from kube32.wasm import HttpCall
 
 _TERMINAL = ("Succeeded", "Failed")
+_LISTING_WAIT_S, _LISTING_POLL_S = 5.0, 0.05
 _DELETE_RETRY_FIRST_S = 1.0
 _DELETE_RETRY_MAX_S = 30.0
 _CHAIN = NAMES.header_chain.lower()
@@ -375,8 +376,16 @@ class PodWorker:
             await self._node.volumes.remove(self.uid)
         finally:
             self.stopped.set()
+        await self._wait_for_listing()
         await self._delete_object()
         await self.context.close()
+
+    async def _wait_for_listing(self) -> None:
+        """The control plane copies only the saved state that a Node lists when it places the next pod."""
+        clock = asyncio.get_running_loop().time
+        deadline = clock() + _LISTING_WAIT_S
+        while not self._node.has_listed_states() and clock() < deadline:  # noqa: ASYNC110
+            await asyncio.sleep(_LISTING_POLL_S)
 
     async def _delete_object(self) -> None:
         namespace, name = self.key

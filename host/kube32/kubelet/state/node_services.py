@@ -53,6 +53,8 @@ class NodeServices:
     is_stopping: Callable[[], bool] = lambda: False
     hardware: Board | None = None
     saved_states: SavedStates | None = None
+    has_listed_states: Callable[[], bool] = lambda: True
+    """Returns whether the Node lists the present saved states."""
     deliver_locally: DeliverLocally | None = None
     lacks_broker: Callable[[], bool] = lambda: False
     has_free_slot: Callable[[], bool] = lambda: True
