@@ -8,7 +8,8 @@ from kube32_build.device.console import opened
 from kube32_build.device.ports import Port
 from kube32_build.main import app
 
-from kube32.backup import images
+from kube32.backup import archive, flash_files, images
+from kube32.backup.model import Volume
 from kube32.contract import NAMES, text
 from tests import warm
 from tests.conftest import BIN, node_program, own_port
@@ -16,6 +17,7 @@ from tests.e2e.support.credentials import PODS, Issuer
 from tests.e2e.support.usb_board import UsbBoard
 from tests.e2e.support.world import WITNESS
 from tests.patience import PATIENCE_S
+from tests.unit.backup.samples import add
 from tests.unit.build.device import images as firmware
 
 PARTITIONS = {"journal.img": slice(0x6A0000, 0x7A0000), "modules.img": slice(0x4A0000, 0x6A0000)}
@@ -132,6 +134,26 @@ def test_a_new_board_replaces_a_dead_one_also_after_a_power_cut(lost, monkeypatc
         cluster.until("it refuses to serve", lambda: "ca.pem is damaged" in state())
         restore()
         assert requests(lost) == 10
+
+
+def test_a_new_board_gets_the_files_in_its_storage_partition(lost, monkeypatch):
+    cluster, volumes = lost.cluster, {"v": Volume({"settings.json": 2}, lambda _: b"{}")}
+    monkeypatch.setenv("KUBECONFIG", str(cluster.folder / "config"))
+    file = cluster.folder / "files.backup"
+    with (
+        archive.opened(str(lost.file)) as backup,
+        file.open("wb") as output,
+        archive.writing(output) as writer,
+    ):
+        bound = {"annotations": {NAMES.ann_selected_node: "control"}}
+        add(backup, "PersistentVolumeClaim", "data", metadata=bound, spec={"volumeName": "v"})
+        backup.volumes["control"] = volumes
+        writer.finish(backup)
+    with closing(Devkit(cluster.folder / "new", cluster.access[1])) as board:
+        words = ("restore", str(file), "--port", board.port, "--wait", str(PATIENCE_S))
+        ended = CliRunner().invoke(app, words, catch_exceptions=False)
+        assert ended.exit_code == 0, ended.output
+        assert board.flash[0x7A0000:0x800000] == flash_files.with_volumes(flash_files.BLANK, volumes)
 
 
 @pytest.mark.parametrize("kind", [(), ("--control-plane", "devkit")], ids=["simulator", "firmware"])
