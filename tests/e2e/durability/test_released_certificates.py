@@ -4,6 +4,7 @@ import json
 import subprocess
 
 import pytest
+import yaml
 from cryptography import x509
 
 from tests.conftest import BIN, own_port
@@ -34,6 +35,9 @@ def test_the_workers_rejoin_and_their_old_certificates_get_no_token(own_cluster)
     before = rejoined("shed", program=old)
     assert serving_names(before) == {"127.0.0.1", "shed.node.kube32"}
     assert rejoined("shed")["token"] == before["token"], "a new worker joins the old control plane"
+    board = cluster.board("card")
+    assert cluster.kubectl("get", "--raw", "/api/v1/nodes/card/proxy/healthz") == "ok"
+    assert board.stop() == 0
     cluster.cli("user", "list")
     assert control.stop() == 0
 
@@ -51,3 +55,16 @@ def test_the_workers_rejoin_and_their_old_certificates_get_no_token(own_cluster)
         done = subprocess.run([*command, "get", "--raw", "/api"], capture_output=True, text=True)
     assert "certificate is valid for shed.node.kube32, not kubernetes" in done.stderr
     assert requests == []
+
+
+@pytest.mark.both_control_planes
+def test_a_start_adds_the_server_name_to_the_kubeconfigs_in_its_folder(own_cluster):
+    assert own_cluster.control_plane(keeps=True).stop() == 0
+    files = [own_cluster.kubeconfig, own_cluster.kubeconfig.with_name("worker.kubeconfig")]
+    for file in files:
+        config = yaml.safe_load(file.read_text())
+        del config["clusters"][0]["cluster"]["tls-server-name"]
+        file.write_text(json.dumps(config))
+    own_cluster.control_plane(keeps=True)
+    for file in files:
+        assert yaml.safe_load(file.read_text())["clusters"][0]["cluster"]["tls-server-name"] == "kubernetes"
