@@ -159,6 +159,10 @@ def test_a_users_driver_reads_more_guards_than_a_built_in_one(kind):
     assert device.send(ON)["ok"] and device.is_on
 
 
+def test_a_compiled_driver_with_named_outputs_states_its_limit_for_guards():
+    assert Watched("c-cover-declared-bus").request("GET /describe")["guard_bytes"] == MOST_OWN_GUARD_BYTES
+
+
 @pytest.mark.parametrize("kind", ENTITIES)
 def test_a_climate_returns_after_a_block_and_a_cover_does_not(kind):
     name, on, _ = commands_of(kind)

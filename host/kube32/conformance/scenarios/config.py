@@ -7,6 +7,7 @@ from kube32.conformance import agent, containers, pods
 from kube32.conformance.agent import Errors, Out
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import Session
+from kube32.contract import NAMES
 from kube32.formats.quantity import parse as parse_quantity
 from kube32.model.objects import Obj, condition
 
@@ -240,3 +241,30 @@ async def service_variables(s: Session) -> None:
     own = agent.environment(PORT="$(KUBERNETES_SERVICE_PORT)", KUBERNETES_PORT="own")
     pod = await agent.start(s, "agent", own)
     s.expect("variables", [await pod.variable(name) for name in ("PORT", "KUBERNETES_PORT")], ["443", "own"])
+
+
+@scenario(nodes=2, pods=1)
+async def identity(s: Session) -> None:
+    """The API server fills the empty variable, and a migration keeps its value."""
+    cluster = (await s.call("GET", "/api/v1/namespaces/kube-system"))["metadata"]["uid"]
+    pod = await agent.start(s, "agent", {"env": [{"name": NAMES.variable_identity}]})
+    expected = f"{cluster}/{s.namespace}/Pod/agent"
+    s.expect(
+        "the identity names the cluster and the pod", await pod.variable(NAMES.variable_identity) == expected
+    )
+    node = (await s.get("Pod", "agent"))["spec"]["nodeName"]
+    await pods.move(s, "move", "agent", next(name for name in s.nodes if name != node))
+    s.expect("the identity after a migration", await pod.variable(NAMES.variable_identity) == expected)
+
+
+@scenario(on_node=True, pods=1)
+async def mqtt_grant(s: Session) -> None:
+    """The node itself refuses a message outside the pod's grants, with or without a broker."""
+    grants = {NAMES.ann_mqtt_publish: "hall lamp,\thome/+/alarm , #/a"}
+    pod = await agent.start(s, "agent", annotations=grants, grants=["IPC"])
+    for topic in ("hall", "home/alarm", "home/a/b/alarm", "home/+/alarm", "b/a"):
+        await pod.expect(f"the topic {topic}", (("k32_publish", f"mqtt.{topic}", "abc"), Errors.PERM))
+    for topic in ("hall lamp", "home/a/alarm"):
+        s.expect(
+            f"{topic} is granted", await pod.result("k32_publish", f"mqtt.{topic}", "abc") != Errors.PERM
+        )
