@@ -127,6 +127,11 @@ uint32_t StateHandover::prepare(const Value &pod, std::string_view target, Value
         rollouts->add_after(key_of(deployment), handover_poll_ms);
         return handover_poll_ms;
     }
+    const bool is_fresh = int64_t(cluster.loop.now_ms()) < history["until"].integer();
+    // Two revisions for different nodes would otherwise discard each other's copy forever.
+    if (is_fresh && history["prepared"] && history["prepared"] != target) {
+        return handover_poll_ms;
+    }
     const Value prepared = history.take("prepared");
     const Value missed = history["missed"];
     if (must_wait_for(missed.str(), pod, target) &&
@@ -140,7 +145,7 @@ uint32_t StateHandover::prepare(const Value &pod, std::string_view target, Value
         }
         return handover_node_poll_ms;
     }
-    if (prepared == target && int64_t(cluster.loop.now_ms()) < history["until"].integer()) {
+    if (prepared == target && is_fresh) {
         history.set("waived", missed);
         history.erase("reported");
         annotations.set_or_erase(names::ann_newer_state_on, missed);

@@ -170,6 +170,9 @@ class StateHandover:
             history.next_node = target
             self.on_wait(key_of(deployment))
             return Clearance(_POLL_S)
+        # Two revisions for different nodes would otherwise discard each other's copy forever.
+        if history.prepared_node not in ("", target) and _now() < history.prepared_until:
+            return Clearance(_POLL_S)
         prepared, history.prepared_node = history.prepared_node, ""
         missed = history.missed_node
         if self._must_wait_for(missed, pod, target) and (

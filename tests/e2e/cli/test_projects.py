@@ -198,16 +198,21 @@ def test_another_unit_discards_a_meters_total_only_on_request(house):
     total_becomes("energy_kwh", 12)
 
 
-def test_values_are_set_after_a_move_without_access_to_the_nodes(house, monkeypatch):
+@pytest.mark.parametrize("sees_listing", [True, False])
+def test_values_arrive_after_a_move_without_access_to_the_nodes(house, monkeypatch, sees_listing):
     async def forbidden(client, node):
         raise ApiError(403, "Forbidden", "nodes/proxy is forbidden")
 
     folder = heat(house, meter=METER)
     house.act("meter", action="reset", total=12345)
     monkeypatch.setattr(saved_states, "read", forbidden)
+    house.wait("/api/v1/nodes/card", lambda node: len(node["status"]["volumesInUse"]) == 2)
+    if not sees_listing:
+        monkeypatch.setattr("kube32.deploy.saved_state.holders", lambda *_: [])
     words = ["--kubeconfig", str(house.cluster.kubeconfig), "deploy", folder, "--node", "control"]
     done = CliRunner().invoke(app, words)
-    assert done.exit_code == 0 and "device/meter gets its total 12345 only once it runs" in done.output
+    assert done.exit_code == 0
+    assert ("device/meter gets its total 12345 only once it runs" in done.output) != sees_listing
     assert (house.readings("setpoint")["value"], house.readings("meter")["energy_kwh"]) == (28, 12345)
 
 

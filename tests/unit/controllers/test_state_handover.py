@@ -167,3 +167,39 @@ async def test_a_bare_pod_that_names_another_node_gets_a_warning(cell):
     await cell.add_pod("bare", "b")
     await asyncio.sleep(1)
     assert "from node a" in await told(cell, "StaleState")
+
+
+@pytest.mark.parametrize(("remedy", "expected"), [("power", b"25"), ("annotation", None)])
+async def test_an_edit_of_the_node_waits_for_a_value_that_is_out_of_reach(cell, remedy, expected):
+    pod, values = await deploy(cell), values_at_start(cell, "b")
+    await save(cell, pod, b"25", 0)
+    await power_off(cell, "a")
+    await cell.client.patch(
+        "Deployment", "echo", {"spec": {"template": {"spec": {"nodeName": "b"}}}}, "default"
+    )
+    await asyncio.sleep(120)
+    assert not values and f"{NAMES.ann_newer_state_on}=a" in await told(cell, "FailedScheduling")
+    if remedy == "power":
+        await power_on(cell, "a")
+        await delete(cell, pod)
+    else:
+        marks = {"metadata": {"annotations": {NAMES.ann_newer_state_on: "a"}}}
+        await cell.client.patch("Deployment", "echo", marks, "default")
+    await asyncio.sleep(30)
+    assert values == [expected]
+
+
+@pytest.mark.parametrize("was_stopped", [True, False])
+async def test_a_pod_that_its_worker_has_saved_is_not_evicted_while_no_other_node_matches(cell, was_stopped):
+    await cell.client.patch("Node", "a", {"metadata": {"labels": {"only": "here"}}})
+    await deploy(cell, node="", project="")
+    selector = {"spec": {"template": {"spec": {"nodeSelector": {"only": "here"}}}}}
+    (first,) = active(cell)
+    await cell.client.patch("Deployment", "echo", selector, "default")
+    pod = await running_on(cell, "a", besides=first)
+    await cell.client.patch(
+        "Node", "a", {"metadata": {"annotations": {NAMES.ann_left: str(was_stopped).lower()}}}
+    )
+    await power_off(cell, "a")
+    await asyncio.sleep(600)
+    assert (name_of(pod) in map(name_of, active(cell))) == was_stopped
