@@ -61,13 +61,17 @@ def carry_over(new: Backup, earlier: Backup, unread: Collection[str]) -> None:
 
 
 def _lost_states(new: Backup, earlier: Backup, unread: Collection[str]) -> Iterator[tuple[str, StateRecord]]:
-    paths = {workload.path for workload in states.workloads(new)}
+    before, now = ({one.path: one.uid for one in states.workloads(backup)} for backup in (earlier, new))
     fresh = [record for records in new.states.values() for record in records]
     for node, records in earlier.states.items():
         present = {record.workload.path for record in new.states.get(node, ())}
         for record in records:
-            is_lost = record.workload.path in paths - present
-            if is_lost and (node in unread or not any(_supersedes(other, record) for other in fresh)):
+            path = record.workload.path
+            if path not in now or path in present:
+                continue
+            # A project that was removed with its values and deployed again has saved nothing yet.
+            was_deleted = node in new.states and before.get(path) != now[path]
+            if node in unread or not (was_deleted or any(_supersedes(other, record) for other in fresh)):
                 yield node, record
 
 

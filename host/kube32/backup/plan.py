@@ -6,6 +6,7 @@ from dataclasses import dataclass, field
 from secrets import token_urlsafe
 
 from kube32.backup import carrying, credentials, flash_files, levels, revocations, states, survivors, volumes
+from kube32.backup.levels import Outputs
 from kube32.backup.model import (
     SIMULATOR_LIMITS,
     Backup,
@@ -76,7 +77,7 @@ class Plan:
     volumes: list[dict[str, Volume]]
     flash_storage: bytes | None
     reports: survivors.Reports
-    outputs: levels.Outputs
+    outputs: Outputs
 
 
 def board_limits(psram_bytes: int) -> Limits:
@@ -99,7 +100,7 @@ def prepare(backup: Backup, target: Target, choices: Choices) -> Plan:
         _check_board(backup, target)
     _check_sizes(backup, target.limits)
     files = (credentials.board_files if target.is_board else credentials.simulator_files)(backup.credentials)
-    outputs = levels.Outputs(backup.by_uid(), is_on_wanted=choices.outputs_on)
+    outputs = Outputs(backup.by_uid(), is_on_wanted=choices.outputs_on)
     saved = [list(map(outputs.state, records)) for records in states.merged(backup, target.kept_states)]
     pins = levels.of_own_nodes(backup, target.kept_levels, len(target.own_nodes), outputs)
     notes += _value_warnings(backup, outputs)
@@ -149,7 +150,7 @@ def _fill_flash(
         return None, [f"warning: {problem}; they are left out"]
 
 
-def _value_warnings(backup: Backup, outputs: levels.Outputs) -> list[str]:
+def _value_warnings(backup: Backup, outputs: Outputs) -> list[str]:
     """Names the values of the control plane's own nodes that are older than the backup, missing or changed."""
     own = backup.source.own_nodes
     lines = [*carrying.ages(backup, own), *outputs.take_warnings()]

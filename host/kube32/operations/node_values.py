@@ -42,7 +42,7 @@ def note_unused(backup: Backup, unread: dict[str, str]) -> None:
     for name in [name for name in unread if not _may_have_values(backup, name)]:
         del unread[name]
         backup.states.setdefault(name, [])
-    for name in backup.states.keys() - unread.keys():
+    for name in {*backup.source.own_nodes, *map(name_of, backup.workers)} - unread.keys():
         for volume in volumes.used_on(backup, name):
             backup.volumes.setdefault(name, {}).setdefault(volume, Volume({}, lambda _: b""))
 

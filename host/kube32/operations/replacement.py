@@ -95,7 +95,9 @@ async def _values_of(cluster: Cluster, backup: Backup, old: str, new: str) -> _V
         if found := await cluster.client.find(saved_owners[holder]["kind"], name, namespace):
             owners[uid_of(found)] = found
     levels = [level for level in backup.levels.get(old, ()) if level.holder in owners]
-    claims = {spec_of(claim).get("volumeName"): claim for claim in (await cluster.client.list(_CLAIM)).items}
+    claims = {
+        str(spec_of(claim).get("volumeName")): claim for claim in (await cluster.client.list(_CLAIM)).items
+    }
     folders = []
     for name, volume in backup.volumes.get(old, {}).items():
         if name not in claims:

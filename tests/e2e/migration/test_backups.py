@@ -111,7 +111,7 @@ def test_data_outlive_a_restart_and_a_checkpoint_without_data_says_so(own_cluste
     counter(own_cluster, "lost")
     own_cluster.cli("checkpoint", "lost")
     gone = own_cluster.get("checkpoints")["items"][0]["metadata"]
-    _, _, copy = own_cluster.cli("checkpoint", "lost", code=None).partition("so a copy is in ")
+    own_cluster.cli("checkpoint", "lost")
     (name,) = {c["metadata"]["name"] for c in own_cluster.get("checkpoints")["items"]} - {gone["name"]}
     process.stop()
     on_disk = own_cluster.control_plane_kind == "simulator"  # a board keeps snapshots in RAM only
@@ -127,12 +127,21 @@ def test_data_outlive_a_restart_and_a_checkpoint_without_data_says_so(own_cluste
     )
     assert "NotFound" in own_cluster.kubectl("get", "pod", "found", code=1)
     if on_disk:
-        assert not copy
         assert "restored" in own_cluster.cli("restore", name, "--name", "found")
     else:
         assert " DataGone " in own_cluster.kubectl("get", "checkpoint", name)
-        own_cluster.cli("restore", copy.strip(), "--name", "found")
-        assert count(own_cluster, "found") == 4
+
+
+def test_a_boards_checkpoint_outlives_a_restart_as_a_file(own_cluster: SimCluster) -> None:
+    own_cluster.control_plane_kind = "firmware"
+    process = own_cluster.control_plane("control", "--enable-flash")
+    counter(own_cluster, "lost")
+    _, _, copy = own_cluster.cli("checkpoint", "lost", code=None).partition("so a copy is in ")
+    own_cluster.kubectl("delete", "pod", "lost")
+    process.stop()
+    own_cluster.control_plane("control", "--enable-flash")
+    own_cluster.cli("restore", copy.strip())
+    assert count(own_cluster, "lost") == 4
 
 
 @pytest.mark.parametrize("verb", ["checkpoint", "restore"])

@@ -120,6 +120,15 @@ def test_a_value_is_given_up_only_with_its_owner_or_for_its_copy():
     assert not carried(lambda backup: backup.objects.clear())
 
 
+@pytest.mark.parametrize("uid", ["uid-meter", "recreated"])
+def test_a_value_that_a_node_has_lost_is_carried_over_unless_its_owner_was_removed(uid):
+    backup = cluster()
+    add(backup, "Device", "meter", metadata={"uid": uid})
+    backup.states["worker"] = []
+    carrying.carry_over(backup, cluster("worker"), [])
+    assert backup.states["worker"] == [METER] * (uid == "uid-meter")
+
+
 def test_files_that_a_program_has_deleted_are_not_carried_over():
     backup = cluster()
     backup.volumes["worker"] = {"v": volume({})}
