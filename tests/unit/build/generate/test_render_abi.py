@@ -33,8 +33,9 @@ def test_every_host_function_is_declared_with_the_contracts_types() -> None:
     found = re.findall(r'^K32_IMPORT\("(\w+)"\) (\w+) (\w+)\((.*)\);$', abi.render(), re.MULTILINE)
     assert [name for name, *_ in found] == list(ABI.functions)
     for imported, result, name, params in found:
-        types, results = ABI.functions[name].signature
-        assert imported == name
+        types, results = ABI.functions[imported].signature
+        # The header's own k32_net_tls verifies by default, and calls this import.
+        assert name == {"k32_net_tls": "k32_net_tls_import"}.get(imported, imported)
         assert RESULTS[result] == results
         declared = [] if params == "void" else params.split(", ")
         for shown, value_type in zip(declared, types, strict=True):
