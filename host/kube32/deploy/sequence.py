@@ -214,6 +214,7 @@ async def _apply_device(cluster: Cluster, plan: Plan, step: Step, transfer: Tran
     if transfer and transfer._choice:
         choice = await saved_state.hand_over(cluster, plan.inventory, step.before, transfer._choice)
         transfer = replace(transfer, _choice=choice)
+    await values.turn_off_earlier_level(cluster, step)
     leaves = (step.moves or step.changes_bus) and not plan.inventory.is_down(home_of(step.before))
     if step.is_outdated and not step.moves:
         await migrations.save_total(cluster, step.before)

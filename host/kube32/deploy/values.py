@@ -5,7 +5,7 @@ from contextlib import suppress
 from dataclasses import dataclass
 from http import HTTPStatus
 
-from kube32.client import saved_states
+from kube32.client import saved_outputs, saved_states
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
 from kube32.client.devices import RemoteDevice
@@ -17,7 +17,7 @@ from kube32.deploy.consents import Consent
 from kube32.deploy.inventory import Inventory
 from kube32.deploy.plan import Step
 from kube32.model.devices import home_of, readings_of
-from kube32.model.objects import Obj, name_of, spec_of
+from kube32.model.objects import Obj, name_of, spec_of, uid_of
 from kube32.model.state_records import VALUE_DRIVERS
 
 # The action that sets the value of each of VALUE_DRIVERS, and its member.
@@ -149,6 +149,16 @@ async def copy(cluster: Cluster, step: Step) -> None:
     found = await inventory.read(cluster)
     choice = await saved_state.choose(cluster, found, step.before, home_of(step.before), step.node)
     await saved_state.hand_over(cluster, found, step.before, choice)
+
+
+async def turn_off_earlier_level(cluster: Cluster, step: Step) -> None:
+    """A node that was down when the Device left it still has the level from then, and would restore that."""
+    if not (step.moves and step.node and "restore" in spec_of(step.after).get("config", {})):
+        return
+    with suppress(ApiError, OSError):  # the node is down, or the user may not use nodes/proxy
+        for level in await saved_outputs.read(cluster.client, step.node) or ():
+            if level.holder == uid_of(step.before) and level != level.turned_off():
+                await saved_outputs.write(cluster.client, step.node, level.turned_off())
 
 
 async def put_back(cluster: Cluster, value: Value) -> None:

@@ -281,7 +281,8 @@ class Kubelet:
         )
 
     def _has_listed_states(self) -> bool:
-        return (status_of(self._node_status.node).get("volumesInUse") or []) == self._states.listing()
+        node = self._node_status.node if self._node_status else {}
+        return (status_of(node).get("volumesInUse") or []) == self._states.listing()
 
     async def _collect_states(self) -> None:
         await self.ready.wait()

@@ -6,6 +6,7 @@ After each operation, every value has arrived, or the operation was refused. No 
 import json
 import os
 import random
+import signal
 import time
 
 import pytest
@@ -190,9 +191,13 @@ class Site(House):
         self._deploy(other(self.node))
 
     def move_devices_by_kubectl(self):
-        for name in KEEPERS:
-            self._patch("device", name, {"nodeName": other(self._node_of(name))})
-        self.lit.discard("relay")
+        """They go there and back, so each meets what it has left on its first node."""
+        for _ in range(2):
+            for name in (*KEEPERS, "lamp"):
+                self._patch("device", name, {"nodeName": other(self._node_of(name))})
+            self.lit = set()
+            self.check("after a move by kubectl")
+            self.change()
 
     def move_program_by_kubectl(self):
         """The new pod is refused, because kubectl cannot copy the files. `deploy` then moves it, or takes it back."""
@@ -310,3 +315,28 @@ def test_a_stopped_worker_keeps_the_memory_of_a_pod_that_its_files_tie_to_it(own
     card.stop()
     own_cluster.board("card", "--hardware", "devkit", "--profile", "board-psram", keeps=True)
     assert ask(own_cluster, "shed") == {"state": 1, "memory": 1, "file": "1"}
+
+
+@pytest.mark.simulator_only
+def test_a_value_on_a_node_that_is_down_is_given_up_only_on_request(own_cluster):
+    own_cluster.control_plane("control", "--hardware", "devkit")
+    house, cli = House(own_cluster), own_cluster.cli
+    card = house.add_board("card")
+    folders = {name: house.write(name, {name: {"driver": "number"}}) for name in ("removed", "deleted")}
+    for name, folder in folders.items():
+        cli("deploy", folder, "--node", "card")
+        house.act(name, action="set", value=7)
+    house.wait("/api/v1/nodes/card", lambda node: len(node["status"]["volumesInUse"]) == 2)
+    card.stop(signal.SIGKILL)
+    lost = {"status": {"conditions": [{"type": "Ready", "status": "Unknown"}]}}
+    own_cluster.kubectl(
+        "patch", "node", "card", "--subresource=status", "--type=merge", "-p", json.dumps(lost)
+    )
+
+    assert "device/removed stays on node card" in cli("remove", folders["removed"], "--yes", code=None)
+    own_cluster.kubectl("delete", "device", "deleted")
+    own_cluster.kubectl("delete", "pods", "--all", "--force")
+    cli("deploy", folders["removed"], "--node", "control")
+    assert "add --lose-values" in house.refusal("deploy", folders["deleted"], "--node", "control")
+    cli("deploy", folders["deleted"], "--node", "control", "--lose-values")
+    assert [house.readings(name)["value"] for name in folders] == [0, 0]

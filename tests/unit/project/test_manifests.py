@@ -6,6 +6,7 @@ import shutil
 from pathlib import Path
 
 import pytest
+import wasmtime
 from click.testing import CliRunner
 
 from kube32.cli.command import app
@@ -90,3 +91,12 @@ def test_an_empty_manifest_is_not_ignored_silently(deploy, text):
     assert (
         done.exit_code == 0 and "pod.yaml defines no objects, so only the module is deployed" in done.stderr
     )
+
+
+@pytest.mark.parametrize(("module", "strategy"), [("saver", {"type": "Recreate"}), ("counter", None)])
+def test_a_program_that_saves_at_its_stop_is_not_updated_by_rolling(deploy, tmp_path, module, strategy):
+    if module == "saver":
+        source = COUNTER.parents[2] / "host/kube32/conformance/data/saver.wat"
+        (tmp_path / "hello.wasm").write_bytes(wasmtime.wat2wasm(source.read_text()))
+    objects = json.loads(deploy(MANIFEST).stdout)["items"]
+    assert next(obj for obj in objects if obj["kind"] == "Deployment")["spec"].get("strategy") == strategy

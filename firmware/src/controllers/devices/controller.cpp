@@ -115,7 +115,11 @@ class DeviceController final : public Controller {
         }
         if (const Value &labels = labels_of(wanted); !is_deleting(pod)) {
             const bool is_edited = labels_of(pod)[device_generation_label] != labels[device_generation_label];
-            if (is_edited && devices::is_own_driver(pod) && leaves_its_part(pod, wanted)) {
+            // The old node would restore an "on" if the Device returned there.
+            const bool leaves_its_level =
+                owner.at("spec.config").has("restore") && leaves_its_part(pod, wanted);
+            if (is_edited &&
+                (leaves_its_level || (devices::is_own_driver(pod) && leaves_its_part(pod, wanted)))) {
                 removals_.start(key, pod);
                 return report(owner, pod, "Pending", text::devices::replacing.text);
             }

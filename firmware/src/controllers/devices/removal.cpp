@@ -92,7 +92,7 @@ async::Task<void> Removals::remove(std::string key, std::string uid) {
     for (uint64_t begun_ms = cluster_.loop.now_ms();;
          co_await cluster_.loop.sleep(devices::removal_retry_ms)) {
         const Value pod = cluster_.get(Kind::Pod, cat(key, "-driver"));
-        if (uid_of(pod) != uid || is_deleting(pod) || !devices::is_own_driver(pod)) {
+        if (uid_of(pod) != uid || is_deleting(pod) || !controller_of(pod)) {
             break;
         }
         Outcome outcome;

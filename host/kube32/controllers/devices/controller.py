@@ -139,9 +139,12 @@ class DeviceController:
         labels = labels_of(wanted)
         is_edited = labels_of(pod).get(GENERATION_LABEL) != labels[GENERATION_LABEL]
         stays = spec_of(wanted)["nodeSelector"].get("kubernetes.io/hostname") == node_of(pod)
+        leaves_its_part = is_own_driver(pod) and not (stays and _bus_of(pod) == _bus_of(wanted))
+        # The old node would restore an "on" if the Device returned there.
+        leaves_its_level = not stays and "restore" in spec_of(device).get("config", {})
         if is_deleting(pod):
             await self._report(device, pod, *state_of(pod))
-        elif is_edited and is_own_driver(pod) and not (stays and _bus_of(pod) == _bus_of(wanted)):
+        elif is_edited and (leaves_its_part or leaves_its_level):
             self._removals.start(key_of(device), pod)
             await self._report(device, pod, "Pending", text.devices.replacing())
         elif is_edited or self._is_retry_due(key_of(device), pod):

@@ -1,4 +1,4 @@
-"""Deletes the pod of a user's driver once its outputs are off (in C++: controllers/devices/removal.cpp)."""
+"""Deletes the pod of a Device's driver once its outputs are off (in C++: controllers/devices/removal.cpp)."""
 
 import asyncio
 from collections.abc import Mapping
@@ -75,7 +75,7 @@ class Removals:
         while True:
             # Not from the informer, which may not know yet that the pod has been orphaned.
             pod = await self._client.get("Pod", f"{name}-driver", namespace)
-            if uid_of(pod) != uid or is_deleting(pod) or not is_own_driver(pod):
+            if uid_of(pod) != uid or is_deleting(pod) or not controller_of(pod):
                 return
             if self._is_cut_off(pod) and not self._is_awaited(key):
                 begun = clock()
