@@ -194,7 +194,9 @@ async def stopped_worker_gives_up(s: Session) -> None:
     )
     (agent,) = await s.until("the DaemonSet's pod", lambda: _places(s))
     await pods.ready(s, agent)
-    await pods.run_deployment(s, "calm", 1, module="endless", nodeName=worker.name)
+    # With a nodeName, the worker would keep the pod without asking the budget.
+    placement = {"affinity": pods.on_nodes(worker.name), "tolerations": nodes.tolerations(s)}
+    await pods.run_deployment(s, "calm", 1, module="endless", **placement)
     await _protect(s, "calm")
     before, started_at = await _places(s), time.monotonic()
     async with asyncio.timeout(s.settings.timeout_s):
