@@ -60,6 +60,7 @@ _PROJECT_OPTIONS = {
 @click.pass_context
 def deploy(
     context: click.Context,
+    /,
     source: Path,
     name: str,
     env: Sequence[str],

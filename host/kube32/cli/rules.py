@@ -53,7 +53,7 @@ def rules() -> None:
 @click.option("--prune", is_flag=True, help="Delete the numbers and flags that the file no longer lists.")
 @consent_options(Consent.TAKE_OVER, Consent.BREAK_DEPENDENTS, Consent.LOSE_VALUES)
 @click.pass_context
-def apply(context: click.Context, file: Path, prune: bool, **consent_flags: bool) -> None:
+def apply(context: click.Context, /, file: Path, prune: bool, **consent_flags: bool) -> None:
     """Check a rules file and run it.
 
     If its rules already run, they are updated without a restart. A file with a mistake changes nothing.

@@ -49,8 +49,8 @@ class Script(Protocol):
     def add_defaults(self, plan: "Program") -> None:
         """Sets what neither the manifest nor an option has set."""
 
-    def warnings(self, plan: "Program", errors: Errors) -> list[Finding]:
-        """What the code needs and its objects do not grant."""
+    def warnings(self, plan: "Program", errors: Errors, *, knows_options: bool = False) -> list[Finding]:
+        """What the code needs and its objects do not grant. With `knows_options`, they have earlier options too."""
 
 
 @dataclass(slots=True)
