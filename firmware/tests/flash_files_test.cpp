@@ -146,6 +146,15 @@ TEST_CASE("a file that is written during one of known size does not split the fr
     }
 }
 
+TEST_CASE("a small module that outlasts a large one does not split the free space") {
+    Board board(64);
+    REQUIRE(!board.files->write("/modules/program.wasm", content(30 * 4096, 1)));
+    REQUIRE(!board.files->write("/modules/driver.wasm", content(2 * 4096, 2)));
+    REQUIRE(!board.files->remove("/modules/program.wasm"));
+    CHECK(board.files->free_bytes() == 62 * 4096);
+    CHECK(board.files->read("/modules/driver.wasm") == content(2 * 4096, 2));
+}
+
 TEST_CASE("a file that expects all the free space does not keep another out") {
     Board board(16);
     const size_t draft = board.files->begin(16 * 4096);

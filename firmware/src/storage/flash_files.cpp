@@ -17,6 +17,9 @@ constexpr std::string_view prefix = file_key_prefix.substr(0, file_key_prefix.si
 constexpr size_t sectors_ahead = 16; // erased before they are wanted
 // Erasing this many sectors one by one takes longer than erasing their block.
 constexpr uint32_t least_sectors_of_block = 4;
+// A driver's module outlasts the programs that were stored before it, so it must not lie directly after them.
+constexpr std::string_view modules_prefix = "/modules/";
+constexpr size_t packed_module_bytes = 32 * 1024;
 
 std::string key_of(std::string_view path) {
     return std::string(prefix) + std::string(path);
@@ -300,7 +303,7 @@ uint32_t FlashFiles::first_sector_for(const Draft &draft) const {
         const bool has_place = needed <= gap.sectors && !draft.is_displaced;
         return has_place ? gap.first + gap.sectors - needed : uint32_t(sectors_.size());
     }
-    if (board::has_native_code && draft.is_packed) {
+    if (draft.is_packed) {
         if (const Gap gap = smallest_gap(needed); gap.sectors != 0) {
             return gap.first + gap.sectors - needed;
         }
@@ -362,7 +365,8 @@ size_t FlashFiles::begin_at(std::string_view place, uint64_t expected_bytes) {
         return begin_lent(expected_bytes);
     }
     const size_t number = begin(expected_bytes);
-    drafts_[number].is_packed = expected_bytes != 0 && place.ends_with(retranslated_ending);
+    drafts_[number].is_packed =
+        board::has_native_code && expected_bytes != 0 && place.ends_with(retranslated_ending);
     return number;
 }
 
@@ -483,6 +487,7 @@ Error FlashFiles::write(std::string_view path, Bytes content) {
         return note(path, std::string(1, k32l::file_type_content).append(as_text(content)));
     }
     const size_t draft = begin(content.size());
+    drafts_[draft].is_packed = path.starts_with(modules_prefix) && content.size() <= packed_module_bytes;
     if (Error error = append(draft, content)) {
         drop(draft);
         return error;
