@@ -144,3 +144,8 @@ async def _kubelet_status(s: Session, worker: Worker, context: ssl.SSLContext | 
         return 0
     finally:
         writer.transport.abort()
+
+
+def only_on(node: str) -> Obj:
+    """Returns the fields that keep a pod on its node. Unlike `migration: Never`, they still allow snapshots."""
+    return {"nodeName": node, "nodeSelector": {"kubernetes.io/hostname": node}}

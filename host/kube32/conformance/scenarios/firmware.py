@@ -28,8 +28,6 @@ from kube32.model.objects import annotation, condition
 from kube32.net.hosts import is_loopback
 from kube32.system.loop import open_unix_connection
 
-_STAYS = {NAMES.ann_migration: "Never"}
-
 
 def _tested_only(steps: Callable[[Session], Awaitable[None]]) -> Callable[[Session], Awaitable[None]]:
     @wraps(steps)
@@ -55,7 +53,7 @@ async def update(s: Session) -> None:
     path = s.path("Node", worker.name, "proxy/firmware")
     good = await asyncio.to_thread(Path(s.side.worker_program[-1]).read_bytes)
     broken = good[:5000]
-    await pods.run_pod(s, "probe", _STAYS, nodeName=worker.name)
+    await pods.run_pod(s, "probe", **workers.only_on(worker.name))
 
     async def send(image: bytes, code: int, message: str, query: str = "") -> None:
         response = await s.send("PUT", f"{path}?{query or f'sha256={_digest(image)}'}", image, OCTETS)

@@ -26,11 +26,6 @@ async def _departure_marks(s: Session, name: str) -> list[Any]:
     return [node["spec"].get("unschedulable"), *marks]
 
 
-def _only_on(node: str) -> Obj:
-    """Returns the fields that keep a pod on its node. Unlike the annotation, they still allow snapshots."""
-    return {"nodeName": node, "nodeSelector": {"kubernetes.io/hostname": node}}
-
-
 @scenario(pods=1, disruptive=True, may_skip=True)
 async def restart(s: Session) -> None:
     """Pods that can migrate leave. The others resume from their saved state, or report its loss."""
@@ -49,7 +44,9 @@ async def restart(s: Session) -> None:
     await pods.run_pod(s, "endless", module="endless", **here)
     await pods.run_pod(s, "once", _STAYS, restartPolicy="Never", **here)
     for name, annotations in (("kept", {}), ("open", _STAYS), ("deleted", _STAYS)):
-        await pods.run_pod(s, name, annotations, container=data, volumes=volumes, **_only_on(worker.name))
+        await pods.run_pod(
+            s, name, annotations, container=data, volumes=volumes, **workers.only_on(worker.name)
+        )
         await pods.probe(s, name, "open")
         if name != "open":
             await pods.probe(s, name, "release")
@@ -222,7 +219,7 @@ async def offline_start(s: Session) -> None:
     await pods.run_pod(s, "tied", _STAYS, container=_SETTINGS, **here)
     await pods.run_pod(s, "deleted", _STAYS, **here)
     await pods.run_pod(s, "once", _STAYS, restartPolicy="Never", **here)
-    await pods.run_pod(s, "guarded", **_only_on(worker.name))
+    await pods.run_pod(s, "guarded", **workers.only_on(worker.name))
     await pods.snapshot(s, "guarded", worker.name, "?periodic=true")
     caller = await agent.start(s, "caller", None, _STAYS, grants=["SERVICE_CALL"], **here)
     await s.until("the routes", lambda: caller.ask("http://tied/count"), lambda reply: reply.result == 200)
