@@ -26,6 +26,21 @@ def check_same_cluster(new: Backup, earlier: Backup, file: str) -> None:
         )
 
 
+def rejoined_nodes(new: Backup, earlier: Backup) -> list[str]:
+    """Returns the workers that have joined again since `earlier` read their values, as an erased board does.
+
+    Their workloads may have saved new values that began at their defaults, so no single value shows the loss.
+    """
+    before, now = earlier.credentials["nodes"], new.credentials["nodes"]
+    found = []
+    for node in sorted(now):
+        has_files = any(volume.sizes for volume in earlier.volumes.get(node, {}).values())
+        has_values = has_files or earlier.states.get(node) or earlier.levels.get(node)
+        if has_values and before.get(node) != now[node]:
+            found.append(node)
+    return found
+
+
 def lost_modules(new: Backup, earlier: Backup) -> list[str]:
     """Returns the digests of the modules that the new objects name, and that only the earlier backup has."""
     lacking = sorted(earlier.module_sizes.keys() - new.module_sizes.keys())
@@ -97,7 +112,9 @@ def _lost_levels(
 def _lost_volumes(new: Backup, earlier: Backup, unread: Collection[str]) -> Iterator[tuple[str, str, Obj]]:
     claims = volumes.claims(new)
     for node, stored in earlier.volumes.items():
-        for name in (stored.keys() & claims.keys()) - new.volumes.get(node, {}).keys():
+        # A program that starts on erased storage creates its volume again, so an empty one counts as lost.
+        present = {name for name, volume in new.volumes.get(node, {}).items() if volume.sizes}
+        for name in (stored.keys() & claims.keys()) - present:
             if stored[name].sizes and (node in unread or node == volumes.holder_of(claims[name])):
                 yield node, name, claims[name]
 

@@ -54,7 +54,7 @@ def create(context: click.Context, file: str) -> None:
     FILE (- for stdout) is readable only by its owner. It is not encrypted: whoever has it controls the cluster.
     If FILE is an earlier backup, the new one keeps its values of any node that cannot be read now.
 
-    Exits with 3 if the backup is written, but a node could not be read completely.
+    Exits with 3 if the backup is written, but a node could not be read completely, or may have been erased.
     """
 
     from kube32.backup import download, plan
@@ -66,7 +66,11 @@ def create(context: click.Context, file: str) -> None:
         if is_stdout(file) and sys.stdout.isatty():
             raise UserError("a backup is binary and contains secrets: redirect stdout, or give a file name")
         with _refusals("; no backup was written"):
-            saved, unread = await backups.save(cluster, file)
+            result = await backups.save(cluster, file)
+        saved, unread = result.backup, result.unread
+        for node in result.rejoined:
+            cause = f"node {node} has joined again, and may have lost its values"
+            _print_warnings([f"{cause}; the replaced backup is kept as {result.earlier_file}"])
         _print_warnings(
             [f"node {node} could not be read completely: {cause}" for node, cause in unread.items()]
         )
@@ -75,7 +79,7 @@ def create(context: click.Context, file: str) -> None:
         if unread:
             line += f", but without all current values of {', '.join(unread)}"
         print(line, file=sys.stderr if is_stdout(file) else sys.stdout)
-        return _INCOMPLETE if unread else 0
+        return _INCOMPLETE if unread or result.rejoined else 0
 
     run_in_cluster(context.obj, verb, any_release=True)
 

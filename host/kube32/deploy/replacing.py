@@ -199,7 +199,7 @@ async def _move_of(cluster: Cluster, plan: Plan, change: Change) -> Move | None:
         if not isinstance(error, ApiError) or error.code != HTTPStatus.FORBIDDEN:
             raise UserError(
                 f"the program cannot move with its saved state, because {source} or {change.node} is not "
-                f"responding; try again, or wait until the node is NotReady and add {Consent.LOSE_VALUES}",
+                f"responding; try again, or wait until the node is NotReady and then use {Consent.LOSE_VALUES}",
                 1,
             ) from None
         return Move(source)  # the control plane copies the saved state

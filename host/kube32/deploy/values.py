@@ -117,7 +117,7 @@ async def transfer_for(cluster: Cluster, found: Inventory, step: Step) -> Transf
         if not isinstance(error, ApiError) or error.code != HTTPStatus.FORBIDDEN:
             raise UserError(
                 f"the Device {step.name} cannot move with {value}, because node {node} is not responding; "
-                f"try again, or wait until the node is NotReady and add {Consent.LOSE_VALUES}",
+                f"try again, or wait until the node is NotReady and then use {Consent.LOSE_VALUES}",
                 1,
             ) from None
         obstacle = "you may not use nodes/proxy"

@@ -70,13 +70,16 @@ async def restore(
         raise UserError(f"the backup has no values of node {old}{others}", 1)
     await cluster.check_node(new)
     values = await _values_of(cluster, backup, old, new)
+    skipped: list[str] = []
+    if old == new:
+        values, skipped = await _without_running(cluster, values, new)
     await _check(cluster, values, old, new)
     for line in carrying.ages(backup, [old]):
         cluster.findings.warn(line)
     outputs = Outputs(values.owners, is_on_wanted=outputs_on)
     try:
         await _write_states(cluster, values.records, new, outputs, report)
-        gaps = await _write_levels(cluster, values, new, outputs, report)
+        gaps = skipped + await _write_levels(cluster, values, new, outputs, report)
         # The files come last, because a program that waits for its PVC starts once that is bound to the new node.
         for claim, volume in values.volumes:
             gaps += await _write_files(cluster, claim, volume, new, report)
@@ -117,6 +120,25 @@ async def _values_of(cluster: Cluster, backup: Backup, old: str, new: str) -> _V
 async def _exists(cluster: Cluster, workload: Workload) -> bool:
     namespace, plural, name = workload.path.split("/")
     return await cluster.client.find(KINDS[plural], name, namespace) is not None
+
+
+async def _without_running(cluster: Cluster, values: _Values, node: str) -> tuple[_Values, list[str]]:
+    """Leaves out the values that the node's pods use, unless no others remain. Also returns a line that names them."""
+    pods = [pod for pod in await _pods_on(cluster, node) if not is_finished(pod) and _uses(pod, values)]
+    busy = {workload_of(pod).path for pod in pods}
+    holders = {(controller_of(pod) or {}).get("uid") or uid_of(pod) for pod in pods}
+    mounted = {(namespace_of(pod), name) for pod in pods for name in volume_claims(pod)}
+    idle = _Values(
+        [record for record in values.records if record.workload.path not in busy],
+        [level for level in values.levels if level.holder not in holders],
+        {uid: owner for uid, owner in values.owners.items() if uid not in holders},
+        [(claim, volume) for claim, volume in values.volumes if key_of(claim) not in mounted],
+    )
+    if not pods or not (idle.records or idle.levels or idle.volumes):
+        return values, []
+    return idle, [
+        f"these workloads are running, so they keep their present values: {', '.join(sorted(busy))}"
+    ]
 
 
 async def _check(cluster: Cluster, values: _Values, old: str, new: str) -> None:

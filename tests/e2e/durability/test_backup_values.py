@@ -241,3 +241,36 @@ def test_a_dead_workers_values_outlast_nightly_backups_and_reach_its_replacement
     cluster.cli("deploy", folder, "--node", "spare", "--lose-values")
     assert_heating(house, is_on=False)
     assert "warning" not in cluster.cli("backup", "create", backup, code=None)
+
+
+def test_an_erased_worker_that_returns_under_its_name_does_not_cost_the_last_backup_of_its_values(
+    own_cluster, tmp_path
+):
+    cluster, house, backup = own_cluster, House(own_cluster), tmp_path / "home.backup"
+    cluster.control_plane("control")
+    erased = house.add_board("card", "--pods", "8")
+    folder = deploy_heating(house, "card")
+    cluster.cli("backup", "create", str(backup))
+    last = backup.read_bytes()
+
+    erased.stop(signal.SIGKILL)
+    cluster.cli("node", "remove", "card", "--no-drain")
+    house.add_board("card", "--pods", "8")
+    cluster.cli("deploy", folder, "--node", "card", "--lose-values", "--lose-files")
+    house.act("setpoint", action="set", value=15)
+    said = cluster.cli("backup", "create", str(backup), code=3)
+    (kept,) = tmp_path.glob("home.backup.*")
+    assert kept.read_bytes() == last
+    assert "node card has joined again" in said and str(kept) in said
+    assert "2 of PVC default/heating" in cluster.cli("backup", "inspect", str(backup))
+    cluster.cli("backup", "create", str(backup))
+    assert [*tmp_path.glob("home.backup.*")] == [kept]
+
+    # The Devices keep running, so only the stopped program gets its files.
+    cluster.kubectl("scale", "deployment/heating", "--replicas=0")
+    house.wait(f"{CORE}/pods?labelSelector=app%3Dheating", lambda found: not found["items"])
+    said = cluster.cli("backup", "restore-state", str(kept), "card", "--node=card", code=3)
+    assert "with 2 files" in said and "default/devices/setpoint" in said
+    assert house.readings("setpoint")["value"] == 15
+    cluster.kubectl("scale", "deployment/heating", "--replicas=1")
+    assert house.wait(PROXY, lambda found: "names" in found) == FILES
