@@ -69,7 +69,7 @@ stacks:
     - kube32::wasm::FunctionTranslator::fail 128
     - kube32::filled 64
     - kube32::Field::append_to 80
-    - std::__cxx11::basic_string::push_back 32
+    - std::__cxx11::basic_string::append 32
     - std::__cxx11::basic_string::_M_mutate 64
     - std::__cxx11::basic_string::_M_dispose 32
     - delete 32
@@ -129,7 +129,7 @@ stacks:
     - kube32::SnapshotReader::too_many 160
     - kube32::filled 64
     - kube32::Field::append_to 80
-    - std::__cxx11::basic_string::push_back 32
+    - std::__cxx11::basic_string::append 32
     - std::__cxx11::basic_string::_M_mutate 64
     - std::__cxx11::basic_string::_M_dispose 32
     - delete 32
@@ -149,11 +149,11 @@ stacks:
     - kube32::{anonymous}::compress 320
     - kube32::{anonymous}::rounds 32
 code:
-  base: 8399
-  formats: 39536
+  base: 8397
+  formats: 42287
   json: 13149
-  storage: 89341
-  wasm: 182082
+  storage: 89831
+  wasm: 184103
 static_ram:
   base: 2172
   wasm: 17
@@ -199,6 +199,8 @@ functions:
   formats/k32s_sections kube32::SnapshotReader::read_table: 637
   formats/k32s_sections kube32::SnapshotReader::take_text: 306
   formats/k32s_writer kube32::SnapshotWriter::emit: 1271
+  formats/mqtt_filters kube32::mqtt::is_filter: 344
+  formats/mqtt_filters kube32::mqtt::merged[abi:cxx11]: 550
   formats/quantity kube32::Quantity::parse: 1212
   formats/quantity kube32::Quantity::text[abi:cxx11]: 528
   formats/quantity kube32::human_bytes[abi:cxx11]: 325
@@ -238,11 +240,12 @@ functions:
   storage/flash_files kube32::FlashFiles::hold: 383
   storage/flash_files kube32::FlashFiles::is_named: 286
   storage/flash_files kube32::FlashFiles::keep: 430
-  storage/flash_files kube32::FlashFiles::largest_gap: 445
+  storage/flash_files kube32::FlashFiles::largest_gap: 444
   storage/flash_files kube32::FlashFiles::move: 280
   storage/flash_files kube32::FlashFiles::note: 293
   storage/flash_files kube32::FlashFiles::read: 287
   storage/flash_files kube32::FlashFiles::release: 296
+  storage/flash_files kube32::FlashFiles::write: 282
   storage/flash_files std::vector::_M_realloc_insert: 827
   storage/flash_log kube32::FlashLog::Batch::~Batch: 260
   storage/flash_log kube32::FlashLog::FlashLog: 1346
@@ -273,10 +276,10 @@ functions:
   storage/flash_log_reclaim std::__cxx11::basic_string::basic_string: 280
   storage/flash_log_reclaim std::vector::_M_realloc_insert: 383
   storage/flash_memory kube32::MemoryFlash::MemoryFlash: 352
-  storage/flash_memory kube32::MemoryFlash::erase: 655
+  storage/flash_memory kube32::MemoryFlash::erase: 651
   storage/flash_memory kube32::MemoryFlash::keep: 364
   storage/flash_memory kube32::MemoryFlash::load: 585
-  storage/flash_memory kube32::MemoryFlash::program: 643
+  storage/flash_memory kube32::MemoryFlash::program: 639
   storage/flash_memory std::vector::_M_realloc_insert: 411
   storage/flash_memory std::vector::vector: 278
   storage/journal kube32::Journal::Journal: 1354
@@ -293,7 +296,7 @@ functions:
   storage/log_writer kube32::LogWriter::open: 289
   storage/log_writer kube32::LogWriter::put: 379
   storage/log_writer kube32::LogWriter::write: 358
-  storage/persist_policy kube32::classify: 1297
+  storage/persist_policy kube32::classify: 1369
   storage/recovery kube32::Recovered::Recovered: 386
   storage/recovery kube32::Recovery::lay_out: 382
   storage/recovery kube32::Recovery::run: 4673
@@ -319,21 +322,23 @@ functions:
   storage/store_readers kube32::Store::tell_next: 291
   storage/store_readers std::vector::_M_realloc_insert: 478
   storage/watch_hub kube32::WatchStream::feed: 351
-  wasm/abi/calls kube32::wasm::HostCall::k32_http_call: 1250
+  wasm/abi/calls kube32::wasm::HostCall::k32_http_open: 264
+  wasm/abi/calls kube32::wasm::HostCall::read_call: 948
   wasm/abi/devices kube32::wasm::HostCall::k32_need: 264
   wasm/abi/files kube32::wasm::HostCall::any_path: 495
   wasm/abi/files kube32::wasm::HostCall::k32_fs_list_after: 281
   wasm/abi/files kube32::wasm::HostCall::k32_fs_write: 276
   wasm/abi/files kube32::wasm::HostCall::path: 332
-  wasm/abi/grants kube32::abi::grant_keys: 648
-  wasm/abi/grants kube32::abi::grants: 368
-  wasm/abi/host kube32::abi::grants: 368
+  wasm/abi/grants kube32::abi::grant_keys: 720
+  wasm/abi/grants kube32::abi::grants: 416
+  wasm/abi/host kube32::abi::grants: 416
   wasm/abi/http kube32::wasm::HostCall::k32_resp_begin: 412
   wasm/abi/http kube32::wasm::HostCall::k32_resp_header: 632
+  wasm/abi/node kube32::wasm::HostCall::k32_env_get: 469
   wasm/abi/pod kube32::wasm::put_request: 410
   wasm/abi/pod kube32::wasm::refuse_as_too_large: 279
   wasm/abi/sockets kube32::wasm::HostCall::k32_net_tls: 268
-  wasm/abi/table kube32::wasm::AbiImports::find: 786
+  wasm/abi/table kube32::wasm::AbiImports::find: 790
   wasm/abi/table kube32::wasm::check_exports: 515
   wasm/abi/wasi kube32::wasm::HostCall::store_strings: 292
   wasm/abi/wasi kube32::wasm::HostCall::transfer: 583
@@ -351,6 +356,7 @@ functions:
   wasm/instance kube32::wasm::Instance::make: 828
   wasm/instance kube32::wasm::plan_memory: 359
   wasm/instance std::__cxx11::basic_string::_M_replace: 323
+  wasm/interlocks kube32::wasm::Interlocks::operate: 406
   wasm/interpreter kube32::wasm::interpret: 57609
   wasm/loader kube32::wasm::Loader::Loader: 328
   wasm/loader kube32::wasm::Loader::finish: 636
@@ -368,7 +374,7 @@ functions:
   wasm/loader_types kube32::wasm::Loader::imports: 928
   wasm/loader_types kube32::wasm::Loader::tables: 514
   wasm/loader_types kube32::wasm::Loader::types: 411
-  wasm/memory_volume kube32::wasm::MemoryVolume::Opened::write: 396
+  wasm/memory_volume kube32::wasm::MemoryVolume::Opened::write: 406
   wasm/memory_volume kube32::wasm::MemoryVolume::list: 302
   wasm/memory_volume kube32::wasm::MemoryVolume::put: 308
   wasm/memory_volume kube32::wasm::MemoryVolume::rename: 344
