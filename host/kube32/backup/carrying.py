@@ -110,10 +110,12 @@ def _lost_levels(
 
 
 def _lost_volumes(new: Backup, earlier: Backup, unread: Collection[str]) -> Iterator[tuple[str, str, Obj]]:
-    claims = volumes.claims(new)
+    claims, erased = volumes.claims(new), rejoined_nodes(new, earlier)
     for node, stored in earlier.volumes.items():
-        # A program that starts on erased storage creates its volume again, so an empty one counts as lost.
-        present = {name for name, volume in new.volumes.get(node, {}).items() if volume.sizes}
+        # A program that starts on an erased node creates its volume again, so an empty one counts as lost there.
+        present = {
+            name for name, volume in new.volumes.get(node, {}).items() if volume.sizes or node not in erased
+        }
         for name in (stored.keys() & claims.keys()) - present:
             if stored[name].sizes and (node in unread or node == volumes.holder_of(claims[name])):
                 yield node, name, claims[name]
