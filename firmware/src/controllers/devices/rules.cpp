@@ -30,8 +30,12 @@ class RulesController final : public Controller {
         Value pod = cluster.get(Kind::Pod, key);
         const Value owner = cluster.get(Kind::ConfigMap, key), reference = controller_of(pod);
         const Value spec = annotation(pod, names::ann_rules_spec);
-        if (!spec || spec != owner["data"][names::rules_spec_key] || is_deleting(owner) ||
-            !labels_of(owner).has(names::label_rules) || (reference && !reference.is("kind", "ConfigMap"))) {
+        // A namespace that is being deleted waits for its pods before it deletes their ConfigMaps.
+        const bool ends_with_namespace =
+            is_deleting(pod) && is_deleting(cluster.get(Kind::Namespace, namespace_of(pod)));
+        if (ends_with_namespace || !spec || spec != owner["data"][names::rules_spec_key] ||
+            is_deleting(owner) || !labels_of(owner).has(names::label_rules) ||
+            (reference && !reference.is("kind", "ConfigMap"))) {
             if (!is_rules_pod(pod)) {
                 return {};
             }

@@ -7,8 +7,10 @@ from typing import Any
 
 from kube32.conformance import fault_steps
 from kube32.conformance.board import Bench, on_each_board
+from kube32.conformance.scenario import scenario
 from kube32.conformance.session import Session
 from kube32.model.objects import Obj, is_true, name_of, uid_of
+from kube32.model.rule_sets import is_rules_pod
 from kube32.rules import compile_text
 
 _RULES = """
@@ -216,4 +218,21 @@ async def control_plane_power_cut(b: Bench) -> None:
         "the flag to accept a command", lambda: _set(s, "dry", is_on=True), lambda got: got.code == 200
     )
     await _expect_pump(b, 0)
+    await _set(s, "dry", is_on=False)  # the flag of the next board gets this value
+    await _expect_pump(b, 1)
     await _remove(b, objects)
+
+
+@scenario("Device", pods=2)
+async def end_with_their_namespace(s: Session) -> None:
+    """A namespace deletes its pods first, so the pod of the rules must not be replaced then."""
+    await s.create("Device", "dry", spec={"driver": "flag", "nodeName": s.nodes[0]})
+    await s.wait("Pod", "dry-driver", "to be Ready", lambda pod: is_true(pod, "Ready"))
+    text = "rules: [{when: not dry, then: dry on}]"
+    for obj in compile_text(text, Path("rules.yaml"), await s.items("Device")).objects:
+        await s.call("POST", s.path(obj["kind"]), obj)
+    await s.wait(
+        "Pod", "rules", "to be protected and Ready", lambda pod: is_rules_pod(pod) and is_true(pod, "Ready")
+    )
+    await s.call("DELETE", s.path("Namespace", s.namespace))
+    await s.gone("Namespace", s.namespace)

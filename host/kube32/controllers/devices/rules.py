@@ -18,6 +18,7 @@ from kube32.model.objects import (
     key_of,
     labels_of,
     name_of,
+    namespace_of,
     uid_of,
 )
 from kube32.model.rule_sets import LABEL, awaits_restart, is_rules_pod
@@ -50,7 +51,7 @@ class RulesController:
         owner = await self._client.find("ConfigMap", key[1], key[0])
         metadata, reference = pod["metadata"], controller_of(pod)
         finalizers = [name for name in metadata.get("finalizers") or () if name != NAMES.finalizer_rules]
-        if owner is None or not _owns(owner, pod):
+        if owner is None or not _owns(owner, pod) or await self._ends_with_namespace(pod):
             if is_rules_pod(pod):
                 await self._update(pod, finalizers=finalizers)
         elif is_deleting(pod) and not is_rules_pod(pod):
@@ -65,6 +66,10 @@ class RulesController:
         elif awaits_restart(pod):
             await Replacements(self._client).replace(pod, "", restore_from=None)
             self._events.event(owner, "RulesRestarted", pod=name_of(pod))
+
+    async def _ends_with_namespace(self, pod: Obj) -> bool:
+        """A namespace that is being deleted waits for its pods before it deletes their ConfigMaps."""
+        return is_deleting(pod) and is_deleting(await self._client.get("Namespace", namespace_of(pod)))
 
     async def _update(self, pod: Obj, **metadata: object) -> None:
         await self._client.update("Pod", pod | {"metadata": pod["metadata"] | metadata})
