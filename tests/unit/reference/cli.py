@@ -1,4 +1,4 @@
-"""Generates docs/reference/cli.md from the click commands and k32node's usage text."""
+"""Generates cli.md and kairon-cli.md in docs/reference from the click commands and k32node's usage text."""
 
 import ast
 import inspect
@@ -12,10 +12,12 @@ from tests.unit.reference.markdown import ROOT, prose, table
 
 from kube32.console.shared_help import board_help
 
-PROGRAMS = {
+KUBE32_PROGRAMS = {
     "kube32-sim": "kube32.sim.command:app",
     "kube32-cli": "kube32.cli.command:app",
     "kube32-build": "kube32_build.main:app",
+}
+KAIRON_PROGRAMS = {
     "kaironctl": "kairon.ctl.main:main",
     "kairon-controller": "kairon.controller.main:main",
     "kairon-node": "kairon.node.main:main",
@@ -23,6 +25,11 @@ PROGRAMS = {
     "kairon-storage": "kairon.storage.main:main",
     "kairon-ui": "kairon.ui.main:main",
 }
+PROGRAMS = KUBE32_PROGRAMS | KAIRON_PROGRAMS
+CONVENTIONS = (
+    "Every command accepts `--help`. Common options are described under their program. "
+    "A command without a usage line has no arguments of its own."
+)
 HEADER = ("Parameter", "Description")
 COMMON_FROM = 3
 """An option that this many subcommands share is described once, under its program."""
@@ -113,17 +120,35 @@ def _program(contexts: list[click.Context], described: dict[Row, str]) -> Iterat
             yield _table(("Common option", "Description"), common)
 
 
+def _contents(*names: str) -> str:
+    return " · ".join(f"[{name}](#{name})" for name in names)
+
+
+def _sections(programs: dict[str, str]) -> Iterator[str]:
+    """The sections of one page. A repeated option links only to a command on the same page."""
+    described: dict[Row, str] = {}
+    for name, target in programs.items():
+        yield from _program(list(_walk(resolve_name(target), name)), described)
+
+
+def kairon_blocks() -> Iterator[str]:
+    yield "# Kairon's commands"
+    yield _contents(*KAIRON_PROGRAMS)
+    yield (
+        "These programs run and manage [virtual machines](../guide/virtual-machines.md). "
+        f"`kubectl kairon` is an alias of `kaironctl`. {CONVENTIONS} "
+        "The command-line reference lists the [environment variables](cli.md#environment-variables)."
+    )
+    yield from _sections(KAIRON_PROGRAMS)
+
+
 def blocks() -> Iterator[str]:
     yield "# Command-line reference"
-    yield " · ".join(f"[{name}](#{name})" for name in (*PROGRAMS, "k32node"))
+    yield _contents(*KUBE32_PROGRAMS, "k32node")
     yield (
-        "Every command accepts `--help`. `kubectl kairon` is an alias of `kaironctl`. "
-        "Common options are described under their program. A command without a usage line has no arguments of its own."
-        f"{BOARD} "
-        "The [environment variables](#environment-variables) are at the end."
+        f"{CONVENTIONS}{BOARD} The [environment variables](#environment-variables) are at the end. "
+        "[Kairon's commands](kairon-cli.md), for virtual machines, have their own page."
     )
-    described: dict[Row, str] = {}
-    for name, target in PROGRAMS.items():
-        yield from _program(list(_walk(resolve_name(target), name)), described)
+    yield from _sections(KUBE32_PROGRAMS)
     yield "## k32node"
     yield f"```\n{_k32node_usage()}```"

@@ -11,6 +11,7 @@ from tests.unit.reference.markdown import ROOT
 
 PAGES = {
     "cli": lambda: (*cli.blocks(), *environment.blocks()),
+    "kairon-cli": cli.kairon_blocks,
     "drivers": drivers.blocks,
     "fields": fields.blocks,
 }
@@ -45,7 +46,8 @@ def test_exactly_the_variables_that_are_read_are_described() -> None:
 
 
 def test_every_option_is_named_in_the_section_of_its_command() -> None:
-    parts = re.split(r"^#{2,3} (.+)$", "\n".join(cli.blocks()), flags=re.MULTILINE)
+    text = "\n".join((*cli.blocks(), *cli.kairon_blocks()))
+    parts = re.split(r"^#{2,3} (.+)$", text, flags=re.MULTILINE)
     sections = dict(zip(parts[1::2], parts[2::2], strict=True))
     for context in cli.commands():
         named = set(
