@@ -17,9 +17,8 @@ constexpr std::string_view prefix = file_key_prefix.substr(0, file_key_prefix.si
 constexpr size_t sectors_ahead = 16; // erased before they are wanted
 // Erasing this many sectors one by one takes longer than erasing their block.
 constexpr uint32_t least_sectors_of_block = 4;
-// A driver's module outlasts the programs that were stored before it, so it must not lie directly after them.
 constexpr std::string_view modules_prefix = "/modules/";
-constexpr size_t packed_module_bytes = 32 * 1024;
+constexpr size_t small_module_bytes = 32 * 1024;
 
 std::string key_of(std::string_view path) {
     return std::string(prefix) + std::string(path);
@@ -303,9 +302,20 @@ uint32_t FlashFiles::first_sector_for(const Draft &draft) const {
         const bool has_place = needed <= gap.sectors && !draft.is_displaced;
         return has_place ? gap.first + gap.sectors - needed : uint32_t(sectors_.size());
     }
-    if (draft.is_packed) {
+    if (board::has_native_code && draft.is_packed) {
         if (const Gap gap = smallest_gap(needed); gap.sectors != 0) {
             return gap.first + gap.sectors - needed;
+        }
+    }
+    // A driver's module outlasts the programs before it, so it would later split the free space. It goes to
+    // the end of that space, unless it is near the start anyway, or cached or lent files lie at the end.
+    if (draft.is_small_module) {
+        const Gap unclaimed = largest_gap(Use::cached, Claims::respected);
+        const Gap reclaimable = largest_gap(Use::taken);
+        const uint32_t end = unclaimed.first + unclaimed.sectors;
+        const bool is_near_start = unclaimed.first <= sectors_.size() / 8;
+        if (!is_near_start && needed <= unclaimed.sectors && end == reclaimable.first + reclaimable.sectors) {
+            return end - needed;
         }
     }
     for (const Use obstacle : {Use::cached, Use::taken}) {
@@ -365,8 +375,7 @@ size_t FlashFiles::begin_at(std::string_view place, uint64_t expected_bytes) {
         return begin_lent(expected_bytes);
     }
     const size_t number = begin(expected_bytes);
-    drafts_[number].is_packed =
-        board::has_native_code && expected_bytes != 0 && place.ends_with(retranslated_ending);
+    drafts_[number].is_packed = expected_bytes != 0 && place.ends_with(retranslated_ending);
     return number;
 }
 
@@ -487,7 +496,7 @@ Error FlashFiles::write(std::string_view path, Bytes content) {
         return note(path, std::string(1, k32l::file_type_content).append(as_text(content)));
     }
     const size_t draft = begin(content.size());
-    drafts_[draft].is_packed = path.starts_with(modules_prefix) && content.size() <= packed_module_bytes;
+    drafts_[draft].is_small_module = path.starts_with(modules_prefix) && content.size() <= small_module_bytes;
     if (Error error = append(draft, content)) {
         drop(draft);
         return error;

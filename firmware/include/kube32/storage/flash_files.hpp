@@ -124,6 +124,7 @@ class FlashFiles {
         bool is_open = false;
         bool is_lent = false;
         bool is_packed = false;
+        bool is_small_module = false;
         bool is_displaced = false;
         uint64_t expected_bytes = 0;
         std::string rest; // what is not on the flash yet
