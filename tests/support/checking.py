@@ -63,3 +63,10 @@ def assert_marked(folder, files, *options):
     for line, (start, part) in zip(lines, expected, strict=True):
         assert line.startswith(start) and part in line, line
     assert done.exit_code == any("error" in start.split()[-1] for start, _ in expected)
+
+
+def printed(folder, files):
+    """Returns the objects that `deploy --dry-run` prints for these files, by kind and name."""
+    done = run("deploy", write(folder, files), "--dry-run", "-o", "json")
+    assert done.exit_code == 0, done.output
+    return {(obj["kind"], obj["metadata"]["name"]): obj for obj in json.loads(done.stdout)["items"]}

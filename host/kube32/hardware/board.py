@@ -8,7 +8,7 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import TYPE_CHECKING
 
-from kube32.contract import ABI, LIMITS, text
+from kube32.contract import ABI, text
 from kube32.contract.hardware import HARDWARE_LIMITS, SETTINGS
 from kube32.hardware.errors import NODEV, TIMEOUT
 from kube32.hardware.focus import Focus
@@ -152,7 +152,7 @@ class Board:
         self.real_limits: BoardLimits | None = (
             None  # set if they apply to pods, although the node has its own
         )
-        self.debounced_inputs = LIMITS.node_debounced_inputs
+        self.debounced_inputs: int = HARDWARE_LIMITS.pin_count  # a node lowers it to its own limit
         self.flash_storage_bytes = 0  # set if the node's claims are limited to a board's flash
         self.lock = threading.Lock()
         self.clock: Callable[[], float] = time.monotonic

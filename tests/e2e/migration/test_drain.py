@@ -95,7 +95,9 @@ def test_skipping_the_migration_still_saves_the_pods(own_cluster: SimCluster, ki
     assert not was_killed
 
 
+# With a nodeName, the worker would keep the pod at once, without waiting for its budget.
 KEPT = (
     '{"spec":{"template":{"metadata":{"annotations":{"kube32.io/migration":"Never"}},'
-    '"spec":{"nodeName":"desk"}}}}'
+    '"spec":{"affinity":{"nodeAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":{"nodeSelectorTerms":'
+    '[{"matchExpressions":[{"key":"kubernetes.io/hostname","operator":"In","values":["desk"]}]}]}}}}}}}'
 )

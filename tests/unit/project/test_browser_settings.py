@@ -2,8 +2,7 @@
 
 import pytest
 from tests.conftest import ROOT
-from tests.support.checking import findings, run, write
-from tests.unit.project.test_files import printed
+from tests.support.checking import findings, printed, run, write
 
 from kube32.contract import NAMES
 

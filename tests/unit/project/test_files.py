@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 import yaml
 from tests.conftest import ROOT
-from tests.support.checking import assert_marked, findings, run, write
+from tests.support.checking import assert_marked, findings, printed, run, write
 
 from kube32.contract.data import load
 from kube32.formats import yaml_io
@@ -66,12 +66,6 @@ FIELDS = {
     "sockets": ("2", '"kube32.io/sockets": "2"'),
     "tlsSessions": ("1", '"kube32.io/tls-sessions": "1"'),
 }
-
-
-def printed(folder, files):
-    done = run("deploy", write(folder, files), "--dry-run", "-o", "json")
-    assert done.exit_code == 0, done.output
-    return {(obj["kind"], obj["metadata"]["name"]): obj for obj in json.loads(done.stdout)["items"]}
 
 
 @pytest.mark.parametrize("command", [["deploy", "--dry-run"], ["check", "--board=devkit"], ["build"]])

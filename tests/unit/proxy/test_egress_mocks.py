@@ -6,7 +6,14 @@ import json
 import pytest
 
 from kube32.egress.mocks import mocked
+from kube32.egress.slots import Slots
 from kube32.net.service_call import ServiceCall
+
+
+async def respond(call):
+    with Slots().take(call) as slot:
+        return await mocked(call, slot)
+
 
 MOCKS = [
     ("https://a.example/today", "", 200, b"old"),
@@ -30,7 +37,7 @@ MOCKS = [
 async def test_the_newest_matching_mock_responds(tmp_path, monkeypatch, method, url, response):
     call = ServiceCall(method, url, (), b"", 1, 4)
     monkeypatch.setenv("KUBE32_MOCKS", str(tmp_path / "mocks.json"))
-    assert await mocked(call) is None
+    assert await respond(call) is None
     rows = [
         {
             "url": u,
@@ -43,4 +50,4 @@ async def test_the_newest_matching_mock_responds(tmp_path, monkeypatch, method, 
         for u, m, s, b in MOCKS
     ]
     (tmp_path / "mocks.json").write_text(json.dumps(rows))
-    assert await mocked(call) == response
+    assert await respond(call) == response

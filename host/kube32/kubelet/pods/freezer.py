@@ -16,6 +16,7 @@ from kube32.formats.k32s import Encoder
 from kube32.kubelet.calls.pod_thread import NotRunning, PodThread
 from kube32.kubelet.inputs.blocker import Blocker
 from kube32.kubelet.pods.luggage import Luggage
+from kube32.wasm.abi.pod import TICK_EXPORT
 
 MOVE = "move"
 """Holder of the freeze that `leave=frozen` makes and /thaw ends."""
@@ -308,7 +309,7 @@ def _took_effect(thread: PodThread, frozen: "asyncio.Future[bool]", holder: str,
         return frozen.result()
     export = thread.running_call
     if thread.is_calling:
-        blocker = text.blockers.call_running(export=export or "k32_tick", ms=timeout_ms)
+        blocker = text.blockers.call_running(export=export or TICK_EXPORT, ms=timeout_ms)
         raise FreezeTimeout([Blocker(blocker, text.causes.outbound_call())])
     if export is not None and not thread.frozen:
         raise FreezeTimeout([text.blockers.call_running(export=export, ms=timeout_ms)])

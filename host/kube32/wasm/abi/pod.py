@@ -26,6 +26,8 @@ from kube32.wasm.memory import PodMemory
 from kube32.wasm.waits import Waits
 
 _ALLOC, _HANDLE, _EVENT, _TICK = "k32_alloc", "k32_handle", "k32_event", "k32_tick"
+TICK_EXPORT = _TICK
+"""The export in which a pod continues its open outbound calls."""
 _INIT, _RESTORED, _STOP = "k32_init", "k32_restored", "k32_stop"
 _MOST = ABI.limits
 _WITH_EXIT_CODE = ("main", "app_main")
