@@ -4,6 +4,7 @@
 #include "sockets/table.hpp"
 
 #include "kube32/base/memory.hpp"
+#include "kube32/base/time.hpp"
 
 #include <algorithm>
 
