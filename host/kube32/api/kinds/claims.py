@@ -11,6 +11,7 @@ from kube32.formats import quantity
 from kube32.model.objects import Obj
 
 _MODES = LISTS["access_modes"]
+_KAIRON_RESTORES = "machinesnapshotrestores.kairon.zyvor.dev"
 _VOLUME_MODES = ("Block", "Filesystem")
 
 
@@ -72,8 +73,15 @@ class ClaimStrategy(Strategy):
         """Refuses a source for a node's storage. Whoever takes the empty volume for a copy may delete the original."""
         spec: Obj = obj.get("spec") or {}
         for field in ("dataSource", "dataSourceRef"):
-            if spec.get(field) and self._is_on_nodes(spec.get("storageClassName") or ""):
+            if not spec.get(field) or self._is_restored_by_kairon(spec[field]):
+                continue
+            if self._is_on_nodes(spec.get("storageClassName") or ""):
                 problems.forbidden(f"spec.{field}", text.validation.claim_source())
+
+    def _is_restored_by_kairon(self, source: Obj) -> bool:
+        """Kairon fills a machine's volume from a VolumeSnapshot, if it is installed."""
+        key = resource_of("CustomResourceDefinition").object_key("", _KAIRON_RESTORES)
+        return source.get("kind") == "VolumeSnapshot" and self.store.get(key) is not None
 
     def _is_on_nodes(self, storage_class: str) -> bool:
         found = self.store.get(resource_of("StorageClass").object_key("", storage_class))
