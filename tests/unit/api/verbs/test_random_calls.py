@@ -164,7 +164,10 @@ class Machine:
         after = self.stored()
         if answer.status >= 400 or "dryRun" in query:
             assert after == before, f"{verb} {fault} answered {answer.status} and changed something"
-        if verb in ("put-stale", "delete-uid", "empty"):
+        # As in Kubernetes, a PUT creates a missing Service, whatever version it names.
+        if verb == "put-stale" and plural == "services" and old is None and fault in ("", "dry-run"):
+            assert answer.status == 201
+        elif verb in ("put-stale", "delete-uid", "empty"):
             assert answer.status >= 400
         if fault in ("bad-name", "bad-type", "other-kind", "no-such-key") and verb in ("create", "put"):
             assert 400 <= answer.status < 500, answer.body
