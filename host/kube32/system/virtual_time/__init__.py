@@ -14,6 +14,9 @@ if TYPE_CHECKING:
 
 VARIABLE = "KUBE32_VIRTUAL_TIME"
 
+STEADY_VARIABLE = "KUBE32_STEADY_CLUSTER"
+"""The runner sets this to 1 if the test never stops its control plane and cannot lose one node alone."""
+
 current: NodeClock | None = None
 """Set while this process is a node of such a test."""
 
