@@ -4,6 +4,7 @@
 #include "exits.hpp"
 #include "pod.hpp"
 #include "settings.hpp"
+#include "under_test.hpp"
 #include "words.hpp"
 
 #include "kube32/base/node_log.hpp"
@@ -76,6 +77,11 @@ async::Task<void> Container::live() {
             const bool again = co_await wait_before_restart();
             if (!again) {
                 break;
+            }
+        }
+        if constexpr (platform::has_virtual_time) {
+            while (under_test::is_held() && !pod_.is_stopping()) {
+                co_await node_.loop.sleep(under_test::look_ms);
             }
         }
         const uint64_t begun = node_.loop.now_ms();
@@ -163,6 +169,7 @@ void Container::on_end(Exit exit) {
     run_.reset();
     mounted_.reset();
     record_.end(terminated(exit, record_), exit.code);
+    under_test::note_exit(pod_, exit.code, exit.message, record_.is_init);
     if (exit.restore_failed) {
         record_.cause = exit.cause;
         pod_.fail();

@@ -20,6 +20,7 @@
 #include "kube32/generated/names.hpp"
 #include "kube32/platform/files.hpp"
 #include "kube32/platform/system.hpp"
+#include "kube32/platform/virtual_time.hpp"
 #include "kube32/wasm/pod_abi.hpp"
 
 #include <algorithm>
@@ -200,6 +201,11 @@ async::Task<std::optional<Exit>> Container::start_run(ModulePtr module) {
     memory::as_records([&] {
         log = std::make_shared<Log>(node_.loop, std::string());
         log->on_notice = [this](Log::Notice notice, std::string_view text) {
+            platform::VirtualTime *time = platform::virtual_time();
+            if (time != nullptr && notice == Log::Notice::line) {
+                time->note_line(pod_.space(), pod_.name(), text);
+                return;
+            }
             const bool is_failure = notice == Log::Notice::handler_failed;
             pod_.tell(part(), is_failure ? events::HandlerFailed : events::VolumeNearlyFull, text);
         };

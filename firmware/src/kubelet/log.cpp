@@ -68,6 +68,7 @@ void Log::write(std::string_view text) {
         if (bucket_.take(loop_.now_ms())) {
             note(text.substr(0, end));
         } else {
+            tell_test(text.substr(0, end));
             dropped_++;
         }
         if (end == text.npos) {
@@ -77,7 +78,14 @@ void Log::write(std::string_view text) {
     }
 }
 
+inline void Log::tell_test(std::string_view line) const {
+    if (platform::virtual_time() != nullptr && on_notice) {
+        on_notice(Notice::line, line);
+    }
+}
+
 void Log::note(std::string_view line) {
+    tell_test(line);
     tell_dropped();
     add(line, platform::unix_us());
     news.set();
@@ -112,9 +120,6 @@ void Log::drop_oldest() {
 void Log::add(std::string_view text, uint64_t unix_us) {
     text = text.substr(0, limits::pod_log_line_bytes);
     const size_t bytes = text.size() + line_overhead;
-    if (platform::VirtualTime *time = platform::virtual_time()) {
-        time->note_log(bytes);
-    }
     while (bytes_ + bytes > limits::pod_log_ring_bytes && !lines_.empty()) {
         drop_oldest();
     }

@@ -77,7 +77,8 @@ class Log {
     async::Signal news; // cleared by who waits for it
     std::string container_id;
     // For Events. It gets the cause from a line that reports a handler's exception, or the path of a volume.
-    enum class Notice : uint8_t { handler_failed, volume_nearly_full };
+    // In virtual time, it also gets each line.
+    enum class Notice : uint8_t { handler_failed, volume_nearly_full, line };
     std::function<void(Notice, std::string_view)> on_notice;
     // The last lines, of so many bytes together.
     std::vector<LogLine> last(size_t bytes) const;
@@ -96,6 +97,7 @@ class Log {
     void add(std::string_view text, uint64_t unix_us);
     void drop_oldest();
     void tell_dropped();
+    void tell_test(std::string_view line) const;
 
     async::Loop &loop_;
     Array<char> lines_;  // each has its time, its length and its text

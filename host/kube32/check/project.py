@@ -32,8 +32,9 @@ from kube32.project.page.settings import MISSING_PASSWORD
 from kube32.project.source import Project
 from kube32.project.wanted import Wanted
 from kube32.rules import compile_text
-from kube32.testing import neighbors, step_checks
+from kube32.testing import neighbors, step_checks, suite
 from kube32.testing import plan as test_plan
+from kube32.testing.boards import board_for
 
 _KEY = re.compile(r"(?<![a-z0-9-])([a-z0-9-]+)[\"']?:")
 _MOST_STAND_INS = 2000  # twice the Devices that a file may have
@@ -58,23 +59,25 @@ def deployment(wanted: Wanted, folder: Path, others: Sequence[Obj]) -> list[Find
 
 
 def everything(folder: Path, board: str, others: Sequence[Obj]) -> Result:
-    """Also checks the module, the test, and the limits of `board` or else of the test's board."""
-    test, file = None, folder / test_plan.FILE
+    """Also checks the module, the tests, and the limits of `board` or else of the first test's board."""
     of_test = (
         Findings()
-    )  # apart from the others, because a mistake in the test hides no finding about the project
-    with of_test.tolerated():
-        if file.exists():
-            test = test_plan.read(file, test_plan.default_board(Project(folder)), of_test)
+    )  # apart from the others, because a mistake in a test hides no finding about the project
+    tests = []
+    for file in suite.of_project(folder):
+        with of_test.tolerated():
+            tests.append(test_plan.read(file, of_test))
     wanted = project_folder.collect(folder, "", PodFlags())
-    checker = _Checker(wanted, folder, [*others, *_devices_beside(test, of_test)])
+    tests = [replace(test, hardware=test.hardware or board_for(folder, wanted)) for test in tests]
+    beside = {name_of(device): device for test in tests for device in _devices_beside(test, of_test)}
+    checker = _Checker(wanted, folder, [*others, *beside.values()])
     with wanted.findings.tolerated():
         checker.check_deployment()
         checker.check_defaults()
         checker.check_module()
-        if test:
+        for test in tests:
             checker.check_test(test)
-        board, table = checker.check_board(board, test)
+        board, table = checker.check_board(board, next(iter(tests), None))
         return Result([*checker.findings(), *of_test], board, table, checker.remarks())
     return Result([*checker.findings(), *of_test])
 
@@ -91,8 +94,8 @@ def _builds(project: Project) -> bool:
     return True
 
 
-def _devices_beside(test: test_plan.Plan | None, findings: Findings) -> Iterator[Obj]:
-    for neighbor in test.neighbors if test else ():
+def _devices_beside(test: test_plan.Plan, findings: Findings) -> Iterator[Obj]:
+    for neighbor in test.neighbors:
         is_built = _builds(Project(neighbor.folder))
         devices, is_valid = neighbors.devices_of(neighbor.folder)
         if not (is_built and is_valid):

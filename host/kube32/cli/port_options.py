@@ -96,7 +96,10 @@ class PortOptions:
         try:
             from kube32_build.conformance.bench import bench_for
         except ModuleNotFoundError as error:
-            raise UserError(f"{error.name} is missing: {shell.pip_install('kube32[boards]')}") from None
+            remedy = shell.pip_install("kube32[boards]")
+            raise UserError(
+                f"--port needs the Python package {error.name}, which is not installed: {remedy}"
+            ) from None
         return bench_for(
             catalog.board(board, catalog.user_folder()),
             self.port,

@@ -16,7 +16,7 @@ from kube32.formats.user_files import read_once
 
 
 @click.command("test")
-@click.argument("folder", type=PATH, metavar="[DIR]", default=Path())
+@click.argument("paths", type=PATH, metavar="[DIR | FILE...]", nargs=-1)
 @click.option(
     "--board",
     default="",
@@ -32,9 +32,7 @@ from kube32.formats.user_files import read_once
     metavar="BOARD",
     help=board_help("Like --board, but the firmware is also the control plane."),
 )
-@click.option(
-    "--no-simulator", is_flag=True, help="Run only on the firmware, which advances virtual time faster."
-)
+@click.option("--no-simulator", is_flag=True, help="Run only on the firmware.")
 @click.option(
     "--profile",
     is_flag=True,
@@ -58,7 +56,7 @@ from kube32.formats.user_files import read_once
 def run_test(
     context: click.Context,
     /,
-    folder: Path,
+    paths: tuple[Path, ...],
     board: str,
     junit: Path | None,
     timeout: float | None,
@@ -68,19 +66,19 @@ def run_test(
     sanitize: bool = False,
     **cable: Any,
 ) -> None:
-    """Build a project and run its test.yaml in a temporary cluster.
+    """Build a project and run its tests, each in a temporary cluster.
 
-    A compiled program is built first.
-    Your own clusters and kubeconfig are not used. Screenshots are saved in build/test. Exits with 1 if the
+    The tests are test.yaml and the files in the folder tests, unless you name some of them.
+    Your own clusters and kubeconfig are not used. Logs and screenshots are saved in build/test. Exits with 1 if the
     build or a step fails, a pod crashes or raises an exception, or the firmware differs from the simulator,
     and with 2 if the test could not run.
     """
 
     from kube32.conformance import report
     from kube32.conformance.runner import Result
-    from kube32.testing import run
+    from kube32.testing import reporting, suite
     from kube32.testing.costs import Costs
-    from kube32.testing.preparing import prepare
+    from kube32.testing.preparing import Choices, prepare
 
     results: list[Result] = []
     costs = Costs(is_profile=profile)
@@ -99,23 +97,12 @@ def run_test(
             raise UserError("--no-simulator needs --board or --control-plane")
         if no_simulator and profile:
             raise UserError("--profile counts on the simulator: omit --no-simulator")
-        work = prepare(
-            folder,
-            board,
-            control_plane,
-            timeout,
-            results,
-            target.findings,
-            junit,
-            no_simulator=no_simulator,
-            costs=costs,
-            sanitize=sanitize,
-            cabling=cabling,
-        )
+        choices = Choices(board, control_plane, timeout, no_simulator, sanitize, cabling)
+        work = prepare(suite.find(paths or [Path()], junit), choices, results, target.findings, costs)
         return asyncio.run(until_signal(work))
 
     error = "the run was interrupted"
-    if junit and folder.is_dir():
+    if junit and all(path.exists() for path in paths):
         with suppress(OSError):  # reported when the file is written
             junit.parent.mkdir(parents=True, exist_ok=True)
     write_report(junit, report.junit(results, error, "kube32-test"))  # replaces the report of an earlier run
@@ -130,5 +117,5 @@ def run_test(
         write_report(junit, report.junit(results, error, "kube32-test"))
     if profile:
         print(costs.profile(), end="\n\n")
-    print(run.summary(results))
+    print(reporting.summary(results))
     raise SystemExit(int(any(result.problems for result in results)))

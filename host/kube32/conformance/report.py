@@ -125,6 +125,8 @@ def junit(results: Sequence[Result], error: str = "", name: str = "kube32-confor
             case = ElementTree.SubElement(
                 suite, "testcase", classname=area, name=_printable(result.name), time=f"{result.seconds:.3f}"
             )
+            if result.place:
+                case.attrib.update(file=_printable(result.place[0]), line=str(result.place[1]))
             listed = {"routes": result.routes, "pods-ran": result.pod_nodes}
             _add_properties(case, {key: " ".join(sorted(values)) for key, values in listed.items() if values})
             if result.problems:

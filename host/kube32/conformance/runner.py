@@ -63,6 +63,8 @@ class Result:
     """Each crash of a pod in a user's scenario, with the labels of the clusters that had it."""
     console: str = ""
     """What the tested board printed during a scenario that failed."""
+    place: tuple[str, int] | None = None
+    """The file and the line of a test's step."""
     _nodes: "_Nodes | None" = None
     _is_scenario: bool = True
     """False for the failure of a board that could not take part."""

@@ -71,6 +71,17 @@ test:
       items: {type: [string, object], required: [folder], fields: {folder: {type: string}, hardware: {type: string}}}
     setup: {type: array, items: {$ref: "#/definitions/step"}, doc: The steps that run before the project is deployed.}
     steps: {type: array, items: {$ref: "#/definitions/step"}, doc: The steps that run once the project does.}
+    never:
+      doc: What must not happen from the deployment to the end of the test.
+      type: array
+      items:
+        minProperties: 1
+        fields:
+          pin: {<<: *texts, doc: "Levels or duties that must not hold together, such as [15=high, 16=high]."}
+          reading: {<<: *texts, doc: "Comparisons that must not hold together, such as pump.on == true."}
+          for: {type: string, doc: "How long they may hold, such as 20m."}
+          log: {<<: *text, doc: Text that no log line may have.}
+          simulator-only: {<<: *flag, doc: Whether a physical board leaves the entry out.}
   definitions:
     step:
       anyOf:
@@ -97,8 +108,9 @@ test:
             unplug: {<<: *text, doc: Disconnects a simulated part.}
             wait:
               doc: Waits for one condition.
-              maxProperties: 1
+              anyOf: [{maxProperties: 1, not: {required: [within]}}, {minProperties: 2, maxProperties: 2, required: [within]}]
               fields:
+                within: {type: string, doc: "The deadline in virtual time, such as 6h."}
                 text: {<<: *text, doc: Text on the screen.}
                 pin: {type: string, doc: "A level or a duty, such as 2=high or 4=27%."}
                 led: {<<: *text, doc: "The color of the board's LED, such as ff0000."}
@@ -138,7 +150,8 @@ test:
                 reading: {type: string, doc: "A comparison, such as pump.on == false."}
                 pin: {type: string, doc: "A level or a duty, such as 2=high or 4=27%."}
                 for: {type: string, doc: "A duration, such as 6h."}
-            clock: {type: string, doc: "Sets the clock, as in 2027-06-02 05:59:58, or unset."}
+            power-cut: {type: [string, "null"], doc: "Cuts the power for a time, such as 2h."}
+            clock: {type: string, doc: "Sets the clock, as in 2027-06-02 05:59:58, moves it, as in -2m, or unsets it."}
             mock:
               doc: Responds in place of an outside host.
               required: [url]
@@ -150,6 +163,8 @@ test:
                 headers: {<<: *mapping, doc: The headers of the response.}
                 body: *text
                 file: {type: string}
+                delay: {<<: *duration, doc: "The time until the response, such as 20s."}
+                unreachable: {<<: *flag, doc: Whether every call of this host fails.}
             peer:
               doc: Scripts the server at the other end of a socket.
               required: [address]
@@ -204,6 +219,5 @@ test:
             simulator-only: {<<: *flag, doc: Whether a physical board leaves the step out.}
             migrate: &no_value {type: "null"}
             restart: *no_value
-            power-cut: *no_value
             stop-control-plane: *no_value
             start-control-plane: *no_value

@@ -1,5 +1,6 @@
 """Responses that `kube32-cli test` provides in place of outside hosts, through a file."""
 
+import asyncio
 import os
 from http import HTTPStatus
 from pathlib import Path
@@ -24,12 +25,15 @@ async def mocked(call: ServiceCall, slot: Slot) -> tuple[int, bytes] | None:
     verdict = mock_log.admit(Path(file), urlsplit(call.url).hostname or "")
     if verdict == HTTPStatus.FORBIDDEN:
         return ABI.errors["K32_ERR_PERM"], b"the test has no mock for this host"
+    if verdict == HTTPStatus.BAD_GATEWAY:
+        return ABI.errors["K32_ERR_HOSTUNREACH"], b""
     if verdict == HTTPStatus.NOT_FOUND:
         return None
     whole = await call.with_whole_body(_RECORDED_BODY_BYTES)
     if whole is None:
         return ABI.errors["K32_ERR_TOOBIG"], b"the request is too large for a mock"
     reply = mock_log.respond(Path(file), whole)
+    await asyncio.sleep(reply.delay_s)
     if call.transfer is None:
         return reply.status, reply.body[: call.capacity + 1]
     slot.note_body(len(reply.body))

@@ -11,7 +11,7 @@ their times. firmware/platform/posix/node/models/pin_history.cpp writes the same
 import os
 from pathlib import Path
 
-from kube32.system import files
+from kube32.system import files, virtual_time
 
 VARIABLE = "KUBE32_PIN_HISTORY"
 
@@ -30,6 +30,8 @@ class PinHistory:
         if self._duties.get(pin) != duty:
             self._duties[pin] = duty
             self._append(at_us, str(pin), duty)
+            if virtual_time.current:
+                virtual_time.current.note_pin_change()
 
     def _append(self, at_us: int, pin: str, duty: int | None) -> None:
         os.write(self._file, f"{at_us} {self._node} {pin} {'open' if duty is None else duty}\n".encode())

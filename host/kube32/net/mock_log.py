@@ -34,12 +34,13 @@ class Call:
 
 @dataclass(frozen=True, slots=True)
 class Reply:
-    """Without a `reason`, it has the usual one for its status."""
+    """Without a `reason`, it has the usual one for its status. It is sent after `delay_s`."""
 
     status: int
     body: bytes = b""
     reason: str | None = None
     headers: tuple[tuple[str, str], ...] = ()
+    delay_s: float = 0
 
     def head(self) -> bytes:
         """The same on every node, with no header but its own and the body's length."""
@@ -65,9 +66,13 @@ def _mocks_in(mocks_file: Path) -> list[dict[str, Any]]:
 
 
 def admit(mocks_file: Path, host: str) -> HTTPStatus:
-    """OK if a host has a mock. Otherwise it records the host, and is FORBIDDEN, or NOT_FOUND for a real call."""
-    if any(urlsplit(mock["url"]).hostname == host for mock in _mocks_in(mocks_file)):
-        return HTTPStatus.OK
+    """OK if a host has a mock, or BAD_GATEWAY if its newest one is unreachable.
+
+    Otherwise it records the host, and is FORBIDDEN, or NOT_FOUND for a real call.
+    """
+    for mock in reversed(_mocks_in(mocks_file)):
+        if urlsplit(mock["url"]).hostname == host:
+            return HTTPStatus.BAD_GATEWAY if mock["is_unreachable"] else HTTPStatus.OK
     return _admit_real(mocks_file, host)
 
 
@@ -98,9 +103,12 @@ def respond(mocks_file: Path, call: ServiceCall) -> Reply:
     """Records a call of a mocked host. Returns the response of the newest mock that matches, or 404."""
     append(mocks_file, call)
     for mock in reversed(_mocks_in(mocks_file)):
-        if url_matches(mock["url"], call.url) and mock["method"] in ("", call.method):
+        is_match = url_matches(mock["url"], call.url) and mock["method"] in ("", call.method)
+        if is_match and not mock["is_unreachable"]:
             headers = tuple(map(tuple, mock["headers"]))
-            return Reply(mock["status"], base64.b64decode(mock["body"]), mock["reason"], headers)
+            return Reply(
+                mock["status"], base64.b64decode(mock["body"]), mock["reason"], headers, mock["delay_s"]
+            )
     return Reply(int(HTTPStatus.NOT_FOUND))
 
 

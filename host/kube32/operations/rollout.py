@@ -142,9 +142,10 @@ def _unchanged(words: str, _: Obj) -> str:
 
 async def _wait(subject: str, look: Callable[[], Awaitable[list[tuple[str, str]] | None]]) -> None:
     """`look` returns None when the pods are ready, and otherwise what keeps them from it."""
-    begun, told = time.monotonic(), set[str]()
+    now_s = asyncio.get_running_loop().time  # in a test, this follows virtual time
+    begun, told = now_s(), set[str]()
     while (troubles := await look()) is not None:
-        waited = time.monotonic() - begun
+        waited = now_s() - begun
         hopeless = any(
             reason in (*HOPELESS, _NO_CAPACITY) or waited > _PATIENCE_BY_REASON_S.get(reason, math.inf)
             for reason, _ in troubles

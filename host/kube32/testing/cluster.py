@@ -17,6 +17,7 @@ from kube32.system import files, processes
 from kube32.system.disk import write_atomic
 from kube32.testing import mock_server
 from kube32.testing.costs import Costs
+from kube32.testing.history.record import Record
 from kube32.testing.temporary import Temporary
 from kube32.testing.timing.real import RealTime
 from kube32.testing.world import Clock, Mock
@@ -33,6 +34,7 @@ class TemporaryCluster(Temporary):
         self.time = RealTime()
         self._names = [NAME]
         self._offset_s = 0.0
+        self._has_date = True
         self._mocks: list[Mock] = []
 
     async def __aenter__(self) -> Self:
@@ -40,6 +42,11 @@ class TemporaryCluster(Temporary):
         self._clock_file, self._mocks_file = self._folder / "clock.txt", self._folder / "mocks.json"
         self._environment["KUBE32_POD_CLOCK"] = str(self._clock_file)
         self._environment["KUBE32_MOCKS"] = str(self._mocks_file)
+        pin_file, self.time.hold_file = self._folder / "pins.txt", self._folder / "hold"
+        self._environment["KUBE32_PIN_HISTORY"] = str(pin_file)
+        self._environment["KUBE32_HOLD_PODS"] = str(self.time.hold_file)
+        self.record = Record(pin_file, self.time)
+        self.time.before_pause = self.record.note_stop
         return self
 
     async def add_worker(self, server: str, token: str, *options: str, name: str = WORKER) -> None:
@@ -56,8 +63,13 @@ class TemporaryCluster(Temporary):
         """Shifts the wall clock of all pods, also across restarts."""
         now_s = self._default_date_s()
         unix_s = clock.unix_s(now_s + self._offset_s, zone)
+        self._has_date = bool(unix_s)
         self._offset_s = unix_s - now_s if unix_s else self._offset_s
         self._shift_date(round(1000 * (unix_s - now_s)))
+
+    def date_s(self) -> float:
+        """Returns the wall clock of the pods, or 0 while it is unset."""
+        return self._default_date_s() + self._offset_s if self._has_date else 0
 
     def _default_date_s(self) -> float:
         return time.time()
@@ -112,13 +124,14 @@ class TemporaryCluster(Temporary):
         """Raises UserError."""
         await self._run("start", NAME)
 
-    async def restart(self, *, power_cut: bool) -> None:
-        """Stops all nodes, gracefully or with SIGKILL, and starts them again. Raises UserError."""
+    async def restart(self, *, power_cut: bool, outage_s: float = 0) -> None:
+        """Stops all nodes, gracefully or with SIGKILL, and starts them again after the outage. Raises UserError."""
         if power_cut:
             await asyncio.to_thread(self._kill)
         else:
             for name in reversed(self._names):
                 await self._stop(name)
+        await asyncio.sleep(outage_s)
         for name in self._names:
             await self._run("start", name)
 

@@ -21,6 +21,7 @@ from kube32.project.manifests import PodFlags
 from kube32.project.source import Project
 from kube32.project.wanted import Wanted
 from kube32.testing import plan
+from kube32.testing.boards import default_board
 from kube32.testing.temporary import Temporary
 
 _COMPUTER = "computer"
@@ -102,15 +103,15 @@ def described(boards: Mapping[str, str]) -> str:
 
 def _test_settings(project: Project, findings: Findings) -> tuple[str, bool]:
     """The board of the project's test, and whether that is a worker. A mistake in a step does not matter."""
-    default, file = plan.default_board(project), project.folder / plan.FILE
+    default, file = default_board(project.folder), project.folder / plan.FILE
     if not file.exists():
         return default, False
     try:
-        test = plan.read(file, default, Findings())
+        test = plan.read(file, Findings())
     except UserError as error:
         findings.warn(f"{error}; the file's hardware and worker are not used")
         return default, False
-    return test.hardware, test.is_worker
+    return test.hardware or default, test.is_worker
 
 
 def _first_boards(project: Project, name: str, flags: PodFlags, default: str) -> dict[str, str]:

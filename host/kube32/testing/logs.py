@@ -7,6 +7,8 @@ from dataclasses import dataclass
 
 from kube32.formats.times import unix_ns
 
+PREFIX = "log: "
+"""It marks a line of the log in a report."""
 _TRACEBACK = "Traceback (most recent call last):"
 # What the runtime and the node add after an exception or a trap.
 _EPILOGUE = ("[python] the pod's memory limit", "[kube32] exit code", "[kube32]   at")

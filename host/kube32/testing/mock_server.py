@@ -2,6 +2,7 @@
 
 Before each call, the firmware requests /HOST. Status 200 means that the host has a mock, and it then sends the call
 here with the whole URL, as to a proxy. With 403 it refuses the call, and with 404 it calls the real host.
+Without a response, it takes the host to be unreachable.
 
 For a socket, it requests /peers/HOST:PORT[/udp]. The response is the review's verdict, or {} for a real host.
 """
@@ -32,8 +33,10 @@ async def _serve(mocks_file: Path, request: web.BaseRequest) -> web.Response:
         request.method, request.raw_path, tuple(request.headers.items()), await request.read(), 0, 0
     )
     reply = _reply(mocks_file, call)
+    await asyncio.sleep(reply.delay_s)
+    is_unreachable = call.url.startswith("/") and reply.status == HTTPStatus.BAD_GATEWAY
     if request.transport is not None:  # aiohttp would add headers that the simulator's mocks lack
-        request.transport.write(reply.head() + reply.body)
+        request.transport.write(b"" if is_unreachable else reply.head() + reply.body)
         request.transport.close()
     return web.Response()
 

@@ -1,10 +1,10 @@
-"""Polls the states and logs of a test's pods for exceptions and exits.
+"""Adds the logs and exits of a test's pods to its record in real time, by polling. In virtual time the nodes send them.
 
 It runs between the test's own requests, never beside them, because a small board has few connections.
 """
 
 import asyncio
-from collections.abc import Callable, Collection
+from collections.abc import Collection
 from contextlib import suppress
 from http import HTTPStatus
 
@@ -14,7 +14,7 @@ from kube32.client.transport import TransportError
 from kube32.contract import resource_of
 from kube32.model.objects import Obj, name_of, status_of
 from kube32.testing import logs
-from kube32.testing.incidents import Incidents
+from kube32.testing.history.record import Record
 from kube32.testing.logs import Line
 from kube32.testing.offline import Bypass
 
@@ -28,24 +28,29 @@ def _now_s() -> float:
 
 
 class Monitor:
-    """Of the pods that are named in `built_in`, which run none of the project's code, it reads only the state.
+    """Of the built-in drivers, it reads only the state. `rules` are the names of the rules' pods."""
 
-    `unix_s` is the nodes' clock.
-    """
-
-    def __init__(
-        self, cluster: Cluster, bypass: Bypass, built_in: Collection[str], unix_s: Callable[[], float]
-    ) -> None:
-        self._unix_s = unix_s
-        self.incidents = Incidents()
+    def __init__(self, cluster: Cluster, bypass: Bypass, record: Record, rules: Collection[str]) -> None:
+        self._record = record
+        self._incidents = record.incidents
         self._cluster = cluster
         self._bypass = bypass
-        self._built_in = built_in
+        self._rules = rules
         self._pods: list[Obj] = []
+        self._known: dict[str, Obj] = {}
         self._previous_logs: dict[str, list[Line] | None] = {}
         self._due_s = 0.0
 
-    async def log(self, pod: Obj, **query: str) -> list[Line] | None:
+    @property
+    def has_unknown_pods(self) -> bool:
+        """Whether a pod has logged that the next poll must look up."""
+        return not self._bypass.kubelet and not self._record.log.pods <= self._known.keys()
+
+    def pod(self, name: str) -> Obj:
+        """Returns a pod as it was last seen, or only its name if it never was."""
+        return self._known.get(name) or {"metadata": {"name": name}}
+
+    async def _log(self, pod: Obj, **query: str) -> list[Line] | None:
         """None if there is no such log. Raises one of FAILURES."""
         path = resource_of("Pod").object_path(self._cluster.namespace, name_of(pod), "log")
         query["timestamps"] = "true"
@@ -55,8 +60,9 @@ class Monitor:
 
     async def poll(self) -> None:
         """A node that cannot be reached is left to the next poll."""
-        with suppress(*FAILURES):
-            await self._read()
+        if self.has_unknown_pods or not self._record.time.is_virtual:
+            with suppress(*FAILURES):
+                await self._read()
         self._due_s = _now_s() + _INTERVAL_S
 
     async def poll_if_due(self) -> None:
@@ -75,20 +81,27 @@ class Monitor:
     async def settle(self) -> None:
         """Polls before the nodes stop, and learns whether a recent exception was fatal. Raises one of FAILURES."""
         await self._read()
-        times = [one.unix_s for one in self.incidents.unexpected() if not one.is_exit]
-        if (delay_s := max(times, default=0) + _STATUS_DELAY_S - self._unix_s()) > 0:
+        if self._record.time.is_virtual:
+            return
+        times = [one.unix_s for one in self._incidents.unexpected() if not one.is_exit]
+        if (delay_s := max(times, default=0) + _STATUS_DELAY_S - self._record.time.unix_s()) > 0:
             await asyncio.sleep(min(delay_s, _STATUS_DELAY_S))
             await self._read()
 
     async def _read(self) -> None:
         if not self._bypass.kubelet:
+            logging_pods = self._record.log.pods
             self._pods = (await self._cluster.client.list("Pod", self._cluster.namespace)).items
+            self._known |= {name_of(pod): pod for pod in self._pods}
+            self._known |= {name: self.pod(name) for name in logging_pods}
+        if self._record.time.is_virtual:
+            return
         for pod in self._pods:
             for container in status_of(pod).get("initContainerStatuses") or ():
                 await self._read_exits(pod, container, is_init=True)
             for container in status_of(pod).get("containerStatuses") or ():
                 await self._read_exits(pod, container)
-                if name_of(pod) not in self._built_in:
+                if name_of(pod) not in self._record.built_in or name_of(pod) in self._rules:
                     await self._read_logs(pod, container)
 
     async def _read_exits(self, pod: Obj, container: Obj, *, is_init: bool = False) -> None:
@@ -97,20 +110,28 @@ class Monitor:
                 continue
             run = terminated.get("containerID") or f"{name_of(pod)}/{container['name']}"
             has_completed = terminated["exitCode"] == 0 and (key == "state" or is_init)
-            if not has_completed and not self.incidents.knows_exit(run):
-                log = await self.log(pod, container=container["name"], containerID=run)
-                self.incidents.add_exit(pod, run, terminated, log or [])
+            if not has_completed and not self._incidents.knows_exit(run):
+                log = await self._log(pod, container=container["name"], containerID=run) or []
+                self._record.log.merge(name_of(pod), log)
+                self._incidents.add_exit(name_of(pod), run, terminated, log)
 
     async def _read_logs(self, pod: Obj, container: Obj) -> None:
+        current = await self._log(pod, container=container["name"])
+        previous = await self._read_previous(pod, container)
+        for lines in filter(None, (previous, current)):
+            self._record.log.merge(name_of(pod), lines)
+            if name_of(pod) not in self._record.built_in:
+                self._incidents.add_log(name_of(pod), lines)
+
+    async def _read_previous(self, pod: Obj, container: Obj) -> list[Line] | None:
         """Without the control plane, only a new log of the previous container shows an exit."""
-        self.incidents.add_log(pod, await self.log(pod, container=container["name"]) or [])
         is_offline = self._bypass.kubelet is not None
         if not is_offline and not container.get("lastState"):
-            return
+            return None
         run = container.get("containerID", "")
-        previous = await self.log(pod, container=container["name"], previous="true")
+        previous = await self._log(pod, container=container["name"], previous="true")
         if not is_offline:
             self._previous_logs[run] = previous
-        elif previous not in (None, self._previous_logs.get(run)) and not self.incidents.knows_exit(run):
-            self.incidents.add_exit(pod, run, {}, previous or [])
-        self.incidents.add_log(pod, previous or [])
+        elif previous not in (None, self._previous_logs.get(run)) and not self._incidents.knows_exit(run):
+            self._incidents.add_exit(name_of(pod), run, {}, previous or [])
+        return previous

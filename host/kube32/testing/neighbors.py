@@ -26,16 +26,16 @@ class Neighbor:
     place: Place
 
 
-def read(node: yaml.Node, file: Path) -> tuple[Neighbor, ...]:
-    """Raises TextError."""
+def read(node: yaml.Node, file: Path, project: Path) -> tuple[Neighbor, ...]:
+    """The folders are relative to that of the tested `project`. Raises TextError."""
     found = []
-    taken = {file.parent.resolve()}
+    taken = {project.resolve()}
     for item in fields.sequence(node, "projects", _MOST_PROJECTS, "[../thermostat]"):
         is_short = isinstance(item, yaml.ScalarNode)
         given = {"folder": item} if is_short else fields.mapping(item, "a project", ("folder", "hardware"))
         if "folder" not in given:
             raise error_at(item, 'the field "folder" is missing')
-        folder = file.parent / fields.text(given["folder"], "folder")
+        folder = project / fields.text(given["folder"], "folder")
         if not _is_folder(folder):
             raise error_at(item, f"{str(folder)!r:.200} is not a folder")
         if folder.resolve() in taken:

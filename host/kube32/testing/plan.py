@@ -5,6 +5,7 @@ import reprlib
 from collections.abc import Awaitable, Callable, Collection
 from dataclasses import dataclass, field
 from functools import partial
+from http import HTTPStatus
 from pathlib import Path
 from urllib.parse import quote
 
@@ -22,10 +23,12 @@ from kube32.formats.yaml_io.nodes import error_at, line_of
 from kube32.operations.board import actions
 from kube32.operations.board.inputs import BOOLEANS
 from kube32.project import secrets as project_secrets
+from kube32.project.files import DEVICES, MANIFEST, RULES
 from kube32.project.source import Project
 from kube32.testing import (
     device_steps,
     mock_calls,
+    never,
     peers,
     screenshots,
     signals,
@@ -36,17 +39,31 @@ from kube32.testing import (
 from kube32.testing import neighbors as testing_neighbors
 from kube32.testing.device_steps import Click, Expect, Operate
 from kube32.testing.mock_calls import ExpectedCall
+from kube32.testing.never import Never
 from kube32.testing.socket_steps import PeerScript, PeerUse, Send
 from kube32.testing.time_steps import Advance
 from kube32.testing.world import Clock, Mock
 
 FILE = "test.yaml"
-_FILE_BYTES = 1 << 20
+FOLDER = "tests"
+"""The folder of a project's further test files."""
+FILE_BYTES = 1 << 20
 _URL_CHARACTERS = "/?&=%:@!$'()*+,;"
 STOP, START = "stop-control-plane", "start-control-plane"
 SIMULATOR_ONLY = "simulator-only"
 FAIL, CALL = "fail", "call"
-_FIELDS = ("steps", "setup", "hardware", "timeout", "strict", "worker", "secrets", "unmocked", "projects")
+FIELDS = (
+    "steps",
+    "setup",
+    "never",
+    "hardware",
+    "timeout",
+    "strict",
+    "worker",
+    "secrets",
+    "unmocked",
+    "projects",
+)
 _POD_HEADERS = ("Content-Type", "X-Request-Id")  # the API server's proxy removes Cookie
 
 
@@ -62,6 +79,11 @@ class Request:
     contains: tuple[str, ...] = ()
     eventually: bool = False
     compare: bool = True
+
+    @property
+    def awaits_failure(self) -> bool:
+        """Whether it also expects the exceptions of the step before it."""
+        return self.eventually and self.status >= HTTPStatus.INTERNAL_SERVER_ERROR
 
 
 @dataclass(frozen=True, slots=True)
@@ -109,9 +131,10 @@ class Screenshot:
 
 @dataclass(frozen=True, slots=True)
 class Disruption:
-    """One of _DISRUPTIONS."""
+    """One of _DISRUPTIONS. A power cut lasts for `outage_ms`, and then until the nodes have started."""
 
     kind: str
+    outage_ms: int = 0
 
 
 @dataclass(frozen=True, slots=True)
@@ -152,6 +175,16 @@ class Step:
     place: Place
     is_simulator_only: bool = False
     """Whether a physical board leaves it out."""
+    within_ms: int = 0
+    """The deadline of a `wait`, or 0 for the test's timeout."""
+
+    @property
+    def virtual_ms(self) -> int:
+        """The time that it may take, if it makes the test run in virtual time, and otherwise 0."""
+        match self.action:
+            case Advance(length_ms) | Disruption(_, length_ms):
+                return length_ms
+        return self.within_ms
 
     @property
     def title(self) -> str:
@@ -165,7 +198,10 @@ class Step:
 
 @dataclass(frozen=True, slots=True)
 class Plan:
-    """`setup` runs before the pod is deployed. `timeout_s` applies to each step."""
+    """`setup` runs before the pod is deployed. `timeout_s` applies to each step.
+
+    `hardware` is "" if the file names none.
+    """
 
     hardware: str
     timeout_s: float
@@ -178,36 +214,55 @@ class Plan:
     unmocked: str = FAIL
     """FAIL or CALL, for a call of a host without a mock."""
     neighbors: tuple[testing_neighbors.Neighbor, ...] = ()
+    never: tuple[Never, ...] = ()
 
     @property
     def has_virtual_time(self) -> bool:
-        return self.first(lambda action: isinstance(action, Advance)) is not None
+        return bool(self.never) or any(step.virtual_ms for step in self.steps)
 
     def first(self, matches: Callable[[Action], bool]) -> Step | None:
         """The first step, also of `setup`, whose action matches."""
         return next((step for step in (*self.setup, *self.steps) if matches(step.action)), None)
 
 
-def read(file: Path, hardware: str = "cardputer", errors: Errors = FIRST_ERROR) -> Plan:
-    """`hardware` is the default of that field. It leaves out the faulty steps. Raises UserError."""
+def project_of(file: Path) -> Path:
+    """Returns the folder of a test file's project, to which the paths in that file are relative."""
+    folder = file.parent
+    if folder.resolve().name != FOLDER or any(
+        (folder / name).exists() for name in (DEVICES, RULES, MANIFEST)
+    ):
+        return folder
+    above = Project(folder.parent if folder.name == FOLDER else folder / "..")
+    is_project = above.has_devices or above.is_python or above.is_compiled or above.uses(MANIFEST)
+    return above.folder if is_project else folder
+
+
+def is_step(node: yaml.Node) -> bool:
+    """Whether an item of a list begins like a step."""
+    first = node.value[0][0] if isinstance(node, yaml.MappingNode) and node.value else node
+    return isinstance(first, yaml.ScalarNode) and first.value in (*_READERS, *_DISRUPTIONS)
+
+
+def read(file: Path, errors: Errors = FIRST_ERROR) -> Plan:
+    """It leaves out the faulty steps. Raises UserError."""
     with about_file(file):
         is_missing = not file.exists()
     if is_missing:
         raise UserError(
             f"{file} does not exist. Create it with a list of steps, such as: steps: [sleep: 1s, power-cut]"
         )
-    text = file_at(file).read_yaml(_FILE_BYTES)
+    text = file_at(file).read_yaml(FILE_BYTES)
     if (root := fields.only(fields.documents(text, file))) is None:
         raise TextError("the file is empty; it needs a list named steps", 1, file)
-    return _plan(root, text, file, hardware, errors)
+    return _plan(root, text, file, errors)
 
 
-def _plan(root: yaml.Node, text: str, file: Path, hardware: str, errors: Errors) -> Plan:
-    given = fields.mapping(root, file.name, _FIELDS, errors=errors)
+def _plan(root: yaml.Node, text: str, file: Path, errors: Errors) -> Plan:
+    given = fields.mapping(root, file.name, FIELDS, errors=errors)
     if "steps" not in given:
         raise error_at(root, 'the field "steps" is missing')
     plan = Plan(
-        fields.text(given["hardware"], "hardware") if "hardware" in given else hardware,
+        fields.text(given["hardware"], "hardware") if "hardware" in given else "",
         fields.number(given["timeout"], "timeout", 0.1, 3600) if "timeout" in given else 30,
         _steps(given["setup"], "setup", file, errors) if "setup" in given else [],
         _steps(given["steps"], "steps", file, errors),
@@ -215,12 +270,14 @@ def _plan(root: yaml.Node, text: str, file: Path, hardware: str, errors: Errors)
         fields.flag(given.get("worker"), "worker", False),
         _own_secrets(given["secrets"], text) if "secrets" in given else {},
         fields.choice(given["unmocked"], "unmocked", (FAIL, CALL)) if "unmocked" in given else FAIL,
-        testing_neighbors.read(given["projects"], file) if "projects" in given else (),
+        testing_neighbors.read(given["projects"], file, project_of(file)) if "projects" in given else (),
+        never.read(given["never"], file) if "never" in given else (),
     )
     if plan.has_virtual_time and plan.unmocked == CALL:
         raise error_at(
             given["unmocked"],
-            "a real host does not follow the clock of advance and stays; mock it, or use sleep and wait instead",
+            "a real host does not follow the clock of advance and stays, which never, within and a power-cut with a "
+            "length use too; mock it, or use sleep and wait instead",
         )
     return plan
 
@@ -240,9 +297,10 @@ def _steps(node: yaml.Node, section: str, file: Path, errors: Errors) -> list[St
     if not isinstance(node, yaml.SequenceNode) or not node.value:
         raise error_at(node, f'{section} must be a non-empty list: start each step with "- "')
     steps = []
+    folder = project_of(file)
     for item in node.value:
         with errors.tolerated():
-            steps.append((item, _step(item, file)))
+            steps.append((item, _step(item, file, folder)))
     names: set[str] = set()
     is_stopped = False
     for item, step in steps:
@@ -273,7 +331,7 @@ def _entries(node: yaml.Node, what: str, known: Collection[str] | None = None) -
     return found
 
 
-def _step(node: yaml.Node, file: Path) -> Step:
+def _step(node: yaml.Node, file: Path, folder: Path) -> Step:
     is_simulator_only = False
     if isinstance(node, yaml.ScalarNode):
         kind, value = fields.text(node, "a step"), None
@@ -289,6 +347,9 @@ def _step(node: yaml.Node, file: Path) -> Step:
             raise error_at(extra, f"unexpected field {reprlib.repr(name)}: {advice}")
         value = None if fields.is_null(value) and not value.value else value
     place = Place(file, line_of(node))
+    if kind == "power-cut" and value is not None:
+        outage_ms = time_steps.length_ms(value, "the length of a power-cut")
+        return Step(f"{kind} {value.value}", Disruption(kind, outage_ms), place, is_simulator_only)
     if kind in _DISRUPTIONS:
         if value is not None:
             raise error_at(value, f"{kind} takes no value")
@@ -299,12 +360,17 @@ def _step(node: yaml.Node, file: Path) -> Step:
     if value is None:
         raise error_at(node, f"{kind} needs a value; quote text that starts with #")
     try:
-        summary, action = _READERS[kind](value, file.parent)
+        summary, action = _READERS[kind](value, folder)
     except TextError:
         raise
     except UserError as error:
         raise error_at(value, str(error)) from None
-    return Step(f"{kind} {' '.join(summary.split()):.60}".rstrip(), action, place, is_simulator_only)
+    summary = f"{kind} {' '.join(summary.split()):.60}".rstrip()
+    within = fields.mapping(value, kind).get("within") if kind == "wait" else None
+    if within is None:
+        return Step(summary, action, place, is_simulator_only)
+    within_ms = time_steps.length_ms(within, "within")
+    return Step(f"{summary} within {within.value}", action, place, is_simulator_only, within_ms)
 
 
 def _request(node: yaml.Node, _: Path) -> tuple[str, Action]:
@@ -366,9 +432,15 @@ def _pin(node: yaml.Node, _: Path) -> tuple[str, Action]:
     return summary, Input(apply, pins=tuple(map(int, levels)))
 
 
+def _one_value(node: yaml.Node, name: str) -> str:
+    if not isinstance(node, yaml.ScalarNode):
+        raise error_at(node, f"{name} takes one value; for a ramp, alternate set and advance steps")
+    return fields.text(node, name)
+
+
 def _set(node: yaml.Node, folder: Path) -> tuple[str, Action]:
     targets = {
-        target: {name: fields.text(value, name) for name, value in _entries(values, target).items()}
+        target: {name: _one_value(value, name) for name, value in _entries(values, target).items()}
         for target, values in _entries(node, "set").items()
     }
     may_have_text = any(folder.glob("*.py"))  # only a running Python driver tells the units of its readings
@@ -398,7 +470,10 @@ def _unplug(node: yaml.Node, _: Path) -> tuple[str, Action]:
 
 def _wait(node: yaml.Node, _: Path) -> tuple[str, Action]:
     known = ("text", "pin", "led", "strip", "spi", "log", "reading", "mock", "peer", "exception", "exit")
-    (kind, value), *others = _entries(node, "wait", known).items()
+    given = _entries(node, "wait", (*known, "within"))
+    if given.pop("within", None) and not given:
+        raise error_at(node, "wait needs a condition beside within, such as {pin: 15=high, within: 6h}")
+    (kind, value), *others = given.items()
     if others:
         raise error_at(others[0][1], "wait takes one condition; use a step for each")
     if kind == "mock":
@@ -444,7 +519,9 @@ def _pulse(node: yaml.Node, _: Path) -> tuple[str, Action]:
         wait=False,
     )
     waits = fields.flag(given.get("wait"), "wait", True)
-    return f"{count} on pin {pin}", Sleep(waits * count * period_s, Input(train, is_wiring=False))
+    return f"{count} on pin {pin}", Sleep(
+        waits * count * period_s, Input(train, is_wiring=False, pins=(pin,))
+    )
 
 
 def _screenshot(node: yaml.Node, folder: Path) -> tuple[str, Action]:
@@ -505,10 +582,3 @@ _READERS: dict[str, Callable[[yaml.Node, Path], tuple[str, Action]]] = {
     "signal": lambda node, _: _timed(*signals.read_signal(node)),
     "encoder": lambda node, _: _timed(*signals.read_encoder(node)),
 }
-
-
-def default_board(project: Project) -> str:
-    """The board of a test that names none."""
-    return (
-        "devkit" if project.has_only_devices or (project.is_python and project.has_devices) else "cardputer"
-    )

@@ -1,7 +1,7 @@
-"""Reads a project's test, chooses its boards, and builds its programs."""
+"""Reads a project's tests, chooses their boards, and builds their programs."""
 
-from collections.abc import Awaitable
-from dataclasses import replace
+from collections.abc import Awaitable, Sequence
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from kube32.boards import catalog
@@ -12,59 +12,97 @@ from kube32.operations.source_lines import SourceLines
 from kube32.project.build import build_stripped
 from kube32.project.source import Project
 from kube32.testing import plan, run
+from kube32.testing.boards import default_board
 from kube32.testing.cabled.cable import Cabling
 from kube32.testing.costs import Costs
-from kube32.testing.history import waveforms
+from kube32.testing.reporting import Reporter
+from kube32.testing.session import PHYSICAL
+from kube32.testing.suite import TestFile
+
+
+@dataclass(frozen=True, slots=True)
+class Choices:
+    """The options of `kube32-cli test`. At most one of the two boards is given."""
+
+    board: str
+    control_plane: str
+    timeout_s: float | None
+    no_simulator: bool
+    sanitize: bool
+    cabling: Cabling | None
 
 
 def prepare(
-    folder: Path,
-    board: str,
-    control_plane: str,
-    timeout_s: float | None,
-    results: list[Result],
-    findings: Findings,
-    junit: Path | None = None,
-    *,
-    no_simulator: bool = False,
-    costs: Costs,
-    sanitize: bool = False,
-    cabling: Cabling | None = None,
+    tests: Sequence[TestFile], choices: Choices, results: list[Result], findings: Findings, costs: Costs
 ) -> Awaitable[None]:
-    """Returns the run, which adds to `results` and `findings`. At most one of the two boards is given.
+    """Returns the run of a project's tests, which adds to `results` and `findings`.
 
-    Raises UserError.
+    It reads all files first, so a mistake in any of them raises UserError before a test runs.
     """
-    project, chosen = Project(folder), board or control_plane
-    steps = plan.read(folder / plan.FILE, plan.default_board(project))
-    steps = replace(steps, timeout_s=timeout_s or steps.timeout_s)
-    if cabling:
-        chosen = chosen or steps.hardware
-    hardware = _hardware_of(chosen, "--board" if board else "--control-plane") if chosen else steps.hardware
-    neighbors = [
-        replace(
-            each,
-            hardware=_hardware_of(each.hardware or plan.default_board(Project(each.folder)), str(each.place)),
+    plans = [plan.read(test.path) for test in tests]
+    chosen = choices.board or choices.control_plane
+    if chosen:
+        _hardware_of(chosen, _option_of(choices))  # fails before the build
+    lines = _build(tests[0].project, plans, sanitize=choices.sanitize)
+    needs_default = not (chosen or all(each.hardware for each in plans))
+    default = default_board(tests[0].project) if needs_default else ""
+    runs = []
+    for test, written in zip(tests, plans, strict=True):
+        _remove_earlier_results(test)
+        steps = _completed(written, default, choices.timeout_s)
+        note = f"the test's board is a {default}; to choose another, set hardware in {test.name}"
+        reporter = Reporter(test, [*steps.setup, *steps.steps], results)
+        has_default = bool(default) and not written.hardware
+        runs.append(
+            run.Run(steps, test, lines, reporter, note * has_default, findings, choices.no_simulator, costs)
         )
-        for each in steps.neighbors
-    ]
-    steps = replace(steps, neighbors=tuple(neighbors))
-    lines, output = SourceLines(), folder / "build" / "test"
+    return _run_all(runs, choices)
+
+
+async def _run_all(runs: Sequence[run.Run], choices: Choices) -> None:
+    for each in runs:
+        board = choices.board or choices.control_plane or (each.plan.hardware if choices.cabling else "")
+        hardware = _hardware_of(board, _option_of(choices)) if board else each.plan.hardware
+        await each.everywhere(board, hardware, bool(choices.control_plane), choices.cabling)
+
+
+def _build(folder: Path, plans: Sequence[plan.Plan], *, sanitize: bool) -> SourceLines:
+    """Builds the compiled programs of the project and its neighbors. Raises UserError."""
+    project, lines = Project(folder), SourceLines()
     if sanitize and not project.is_compiled:
         raise UserError("--sanitize applies only to compiled code")
+    neighbors = dict.fromkeys(neighbor.folder for each in plans for neighbor in each.neighbors)
     try:
-        for each in (project, *(Project(neighbor.folder) for neighbor in neighbors)):
+        for each in (project, *map(Project, neighbors)):
             if not (each.has_only_devices or each.is_python):
                 lines.add(*build_stripped(each, sanitize=sanitize and each is project))
-        for side in run.SIDES:
-            histories = waveforms.files_of(waveforms.stem_for(side, output, junit))
-            for stale in (*(output / side).glob("*.png"), *histories):
-                stale.unlink(missing_ok=True)
     except OSError as error:
         raise UserError(f"{error.filename}: {error.strerror}") from None
-    return run.Run(steps, folder, output, lines, results, findings, junit, no_simulator, costs).everywhere(
-        chosen, hardware, bool(control_plane), cabling
+    return lines
+
+
+def _completed(written: plan.Plan, default: str, timeout_s: float | None) -> plan.Plan:
+    """Fills in the boards and the timeout. Raises UserError."""
+    neighbors = tuple(
+        replace(each, hardware=_hardware_of(each.hardware or default_board(each.folder), str(each.place)))
+        for each in written.neighbors
     )
+    hardware = written.hardware or default
+    return replace(written, hardware=hardware, timeout_s=timeout_s or written.timeout_s, neighbors=neighbors)
+
+
+def _remove_earlier_results(test: TestFile) -> None:
+    try:
+        for side in (*run.SIDES, PHYSICAL):
+            test.files_of(side).remove()
+            for screenshot in (test.output / side).glob("*.png"):
+                screenshot.unlink(missing_ok=True)
+    except OSError as error:
+        raise UserError(f"{error.filename}: {error.strerror}") from None
+
+
+def _option_of(choices: Choices) -> str:
+    return "--board" if choices.board else "--control-plane"
 
 
 def _hardware_of(board: str, option: str) -> str:

@@ -8,10 +8,12 @@ from kube32.console.errors import UserError
 from kube32.contract.hardware import PARTS
 from kube32.formats.spelling import unknown
 from kube32.model.objects import Obj, spec_of
+from kube32.operations.board.pin_conditions import PinCondition
 from kube32.rules.catalog import known
 from kube32.testing.device_steps import Click, Expect, Operate
 from kube32.testing.mock_calls import ExpectedCall
-from kube32.testing.plan import Disruption, Input, Measure, Plan, Request, Wait
+from kube32.testing.never import Never
+from kube32.testing.plan import Action, Disruption, Input, Measure, Plan, Request, Sleep, Step, Wait
 from kube32.testing.socket_steps import PeerScript, PeerUse, Send
 from kube32.testing.time_steps import Advance
 from kube32.testing.world import Mock
@@ -46,6 +48,15 @@ def unknown_values(
                     yield step.error(str(unknown("reading", name, readings, target)))
 
 
+def _actions_of(plan: Plan) -> Iterator[tuple[Step | Never, Action | PinCondition | None]]:
+    """Yields the action of each step or the condition of a `stays`, and then the conditions of `never`."""
+    for step in plan.steps:
+        yield step, step.action.condition if isinstance(step.action, Advance) else step.action
+    for never in plan.never:
+        for condition in never.conditions or [Wait("log", never.log)]:
+            yield never, condition
+
+
 def problems(
     plan: Plan,
     devices: dict[str, Obj],
@@ -63,8 +74,10 @@ def problems(
         if isinstance(step.action, Mock)
     }
     names = ", ".join(devices) if len(devices) <= _MOST_NAMES else f"{len(devices)} Devices"
-    for step in plan.steps:
-        action = step.action.condition if isinstance(step.action, Advance) else step.action
+    pulsed: set[int] = set()
+    for step, action in _actions_of(plan):
+        if isinstance(action, Sleep) and action.after and not action.seconds:
+            pulsed.update(action.after.pins)
         problem = ""
         if isinstance(action, Click | Expect | Operate) and action.device:
             spec = spec_of(devices.get(action.device, {}))
@@ -76,6 +89,10 @@ def problems(
                 problem = "click needs a GPIO number, or a Device with the driver button"
             elif isinstance(action, Expect):
                 problem = _missing_reading(action, devices[action.device])
+        elif isinstance(action, PinCondition) and action.pin in pulsed:
+            problem = (
+                "a pulse step drives this input, whose edges a test does not record; use a Device's reading"
+            )
         elif not has_code and (isinstance(action, Request | Send) or action == Disruption("migrate")):
             problem = "this step needs a project with source code"
         elif not has_log and isinstance(action, Wait) and action.kind == "log":

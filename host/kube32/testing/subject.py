@@ -50,6 +50,7 @@ class Subject:
     """The port of this computer that stands for each host port of the workload, as of "53/udp"."""
     boards: Sequence[str] = ()
     """The project's nodes beside the tested board."""
+    rules_use_clock: bool = False
 
     def check(self, plan: Plan) -> None:
         """Raises UserError for the first step that cannot apply."""
@@ -136,6 +137,7 @@ def subject_of(read: Sequence[Wanted], node: str, lines: SourceLines, *, strict:
         _projects=projects,
         _host_ports=host_ports[-1],
         boards=list(boards.values()),
+        rules_use_clock=any("timezone" in obj.get("data", ()) for _, rules in ordered for obj in rules),
     )
 
 

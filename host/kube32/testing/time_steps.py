@@ -6,6 +6,7 @@ from pathlib import Path
 
 import yaml
 
+from kube32.console.errors import UserError
 from kube32.formats.duration import duration_ms
 from kube32.formats.yaml_io import fields
 from kube32.formats.yaml_io.nodes import error_at
@@ -26,19 +27,31 @@ class Advance:
     condition: Expect | PinCondition | None = None
 
 
-def _length_ms(node: yaml.Node, what: str) -> int:
+def length_ms(node: yaml.Node, what: str) -> int:
+    """Reads a duration, which may have days. Raises TextError."""
     written = fields.text(node, what)
     days, rest = found.groups() if (found := _DAYS.fullmatch(written)) else ("0", written)
     rest_ms = duration_ms(rest or "0")
-    length_ms = 0 if rest_ms is None else int(days) * _DAY_MS + rest_ms
-    if not 0 < length_ms <= _MOST_DAYS * _DAY_MS:
+    total_ms = 0 if rest_ms is None else int(days) * _DAY_MS + rest_ms
+    if not 0 < total_ms <= _MOST_DAYS * _DAY_MS:
         raise error_at(node, f"{what} must be a duration from 1ms to {_MOST_DAYS}d, such as 90s, 1h30m or 2d")
-    return length_ms
+    return total_ms
+
+
+def read_pin(node: yaml.Node) -> PinCondition:
+    """Raises TextError."""
+    if not isinstance(node, yaml.ScalarNode):
+        raise error_at(node, "write the pin's condition as 15=low")
+    written = fields.text(node, "pin")
+    try:
+        return PinCondition.parse(written)
+    except UserError as error:
+        raise error_at(node, str(error)) from None
 
 
 def read_advance(node: yaml.Node, _: Path) -> tuple[str, Advance]:
     """The step's summary and action. Raises TextError."""
-    return fields.text(node, "advance"), Advance(_length_ms(node, "advance"))
+    return fields.text(node, "advance"), Advance(length_ms(node, "advance"))
 
 
 def read_stays(node: yaml.Node, _: Path) -> tuple[str, Advance]:
@@ -49,9 +62,7 @@ def read_stays(node: yaml.Node, _: Path) -> tuple[str, Advance]:
         raise error_at(
             node, "stays needs one condition and a duration, such as {reading: pump.on == false, for: 6h}"
         )
-    if "pin" in given and not isinstance(given["pin"], yaml.ScalarNode):
-        raise error_at(given["pin"], "write the pin's condition as 15=low")
-    written = fields.text(given[kinds[0]], kinds[0])
-    condition = PinCondition.parse(written) if "pin" in given else device_steps.read_expect(given["reading"])
+    condition = read_pin(given["pin"]) if "pin" in given else device_steps.read_expect(given["reading"])
+    written = given[kinds[0]].value
     summary = f"{'pin ' * ('pin' in given)}{written} for {fields.text(given['for'], 'for')}"
-    return summary, Advance(_length_ms(given["for"], "for"), condition)
+    return summary, Advance(length_ms(given["for"], "for"), condition)

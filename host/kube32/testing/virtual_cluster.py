@@ -1,16 +1,12 @@
-"""The temporary cluster of a test in virtual time, with its pin history."""
+"""The temporary cluster of a test in virtual time."""
 
 import asyncio
 import signal
-from collections.abc import Mapping
-from datetime import tzinfo
 from typing import Self, override
 
 from kube32.console.errors import UserError
-from kube32.model.objects import Obj
 from kube32.system import virtual_time
 from kube32.testing.cluster import NAME, TemporaryCluster
-from kube32.testing.history.pins import PinHistory
 from kube32.testing.timing.meeting import Meeting
 from kube32.testing.timing.timeline import FIRST_DATE_MS
 from kube32.testing.timing.virtual import VirtualTime
@@ -32,24 +28,13 @@ class VirtualCluster(TemporaryCluster):
     @override
     async def __aenter__(self) -> Self:
         await super().__aenter__()
-        file = self._folder / "pins.txt"
-        self._history = PinHistory(file, self.time.timeline)
-        self.time.before_pause = lambda: self._history.open_all(self.time.conductor.now_ms)
-        self._environment["KUBE32_PIN_HISTORY"] = str(file)
+        self.time.conductor.listener = self.record
         self._environment[virtual_time.VARIABLE] = self.time.conductor.address
         return self
 
-    def name_pins(
-        self, node: str, devices: Mapping[str, Obj], homes: Mapping[str, str], zone: tzinfo
-    ) -> None:
-        """As PinHistory.name_pins. The history has its times in `zone`."""
-        self._history.name_pins(node, devices, homes)
-        self.time.timeline.zone = zone
-
-    def history(self) -> PinHistory:
-        """The changes until now."""
-        self._history.update(self.time.conductor.now_ms)
-        return self._history
+    def declare_steady(self) -> None:
+        """Lets the nodes lengthen the timers that find a lost node. Call it before `start`."""
+        self._environment[virtual_time.STEADY_VARIABLE] = "1"
 
     @override
     async def start(self) -> None:

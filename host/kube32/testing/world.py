@@ -10,12 +10,14 @@ from urllib.parse import urlsplit
 import yaml
 
 from kube32.contract import CONSTANTS
+from kube32.formats.duration import duration_ms
 from kube32.formats.text_files import TextError, read_bounded
 from kube32.formats.yaml_io import fields
 from kube32.formats.yaml_io.nodes import error_at
 from kube32.net.headers import is_for_callers
 
 METHODS = ("GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS")
+_MOST_SHIFT_MS = 366 * 86_400_000
 _BODY_BYTES = 1 << 20
 _HEADERS_BYTES = 4096
 _REASON_BYTES = 100
@@ -25,13 +27,19 @@ _MOMENT = re.compile(r"(?:(\d{4}-\d\d-\d\d)[ T])?(\d\d:\d\d(?::\d\d)?(?:Z|[-+]\d
 
 @dataclass(frozen=True, slots=True)
 class Clock:
-    """Sets the wall clock of pods. Without `time_of_day` it is unset; without `day` the date stays."""
+    """Sets the wall clock of pods. Without `time_of_day` it is unset; without `day` the date stays.
+
+    With `shift_ms`, it moves the clock by that much instead.
+    """
 
     day: date | None
     time_of_day: time | None
+    shift_ms: int = 0
 
     def unix_s(self, now_s: float, zone: tzinfo) -> float:
         """The new time, 0 for an unset clock. `zone` applies unless the step has a UTC offset."""
+        if self.shift_ms:
+            return now_s + self.shift_ms / 1000
         if self.time_of_day is None:
             return 0
         zone = self.time_of_day.tzinfo or zone
@@ -41,7 +49,10 @@ class Clock:
 
 @dataclass(frozen=True, slots=True)
 class Mock:
-    """The response to a pod's calls of a URL. An empty `method` matches all."""
+    """The response to a pod's calls of a URL. An empty `method` matches all.
+
+    One that `is_unreachable` stands for its whole host, until a newer mock names that host.
+    """
 
     url: str
     method: str
@@ -49,6 +60,8 @@ class Mock:
     body: bytes
     reason: str | None = None
     headers: tuple[tuple[str, str], ...] = ()
+    delay_s: float = 0
+    is_unreachable: bool = False
 
 
 def read_clock(node: yaml.Node, _: Path) -> tuple[str, Clock]:
@@ -56,7 +69,14 @@ def read_clock(node: yaml.Node, _: Path) -> tuple[str, Clock]:
     written = fields.text(node, "clock")
     if written == "unset":
         return written, Clock(None, None)
-    problem = error_at(node, "clock must be a time such as 05:59:58 or 2026-03-29 01:59:58, or unset")
+    problem = error_at(
+        node,
+        "clock must be a time such as 05:59:58 or 2026-03-29 01:59:58, a shift such as -2m or +1h, or unset",
+    )
+    if written[0] in "+-":
+        if not 0 < (length_ms := duration_ms(written[1:]) or 0) <= _MOST_SHIFT_MS:
+            raise problem
+        return written, Clock(None, None, -length_ms if written[0] == "-" else length_ms)
     if not (found := _MOMENT.fullmatch(written)):
         raise problem
     try:
@@ -101,8 +121,13 @@ def _outside_url(node: yaml.Node, given: Mapping[str, yaml.Node]) -> str:
 
 def read_mock(node: yaml.Node, folder: Path) -> tuple[str, Mock]:
     """The step's summary and action. Raises TextError."""
-    given = fields.mapping(node, "mock", ("url", "method", "status", "reason", "headers", "body", "file"))
+    known = ("url", "method", "status", "reason", "headers", "body", "file", "delay", "unreachable")
+    given = fields.mapping(node, "mock", known)
     url = _outside_url(node, given)
+    if fields.flag(given.pop("unreachable", None), "unreachable", False):
+        if others := [name for name in given if name != "url"]:
+            raise error_at(given[others[0]], f"an unreachable host sends no response, so omit {others[0]}")
+        return f"{url} unreachable", Mock(url, "", 0, b"", is_unreachable=True)
     if "body" in given and "file" in given:
         raise error_at(given["file"], "give either body or file")
     body = fields.text(given["body"], "body").encode() if "body" in given else b""
@@ -119,7 +144,8 @@ def read_mock(node: yaml.Node, folder: Path) -> tuple[str, Mock]:
     if reason and len(reason.encode()) > _REASON_BYTES:
         raise error_at(given["reason"], f"reason can have at most {_REASON_BYTES} bytes")
     headers = _response_headers(given["headers"]) if "headers" in given else ()
-    return url, Mock(url, method_of(given, ""), status, body, reason, headers)
+    delay_s = fields.seconds(given["delay"], "delay") if "delay" in given else 0
+    return url, Mock(url, method_of(given, ""), status, body, reason, headers, delay_s)
 
 
 def _one_line(node: yaml.Node, name: str) -> str:

@@ -123,11 +123,11 @@ def test_failures_and_differences_are_reported(tmp_path, environment):
     failures = {case.get("name"): case.find("failure").text for case in cases}
     line = SOURCE.partition("/ zero")[0].count("\n") + 1
     for side in ("simulator", "firmware"):
-        failure = failures[f"{side}/test.yaml:13 request DELETE /"]
+        failure = failures[f"{side}/test.yaml request DELETE /"]
         assert failure.startswith("expected status 200, got 500") and f"at main.c:{line}" in failure
         assert (tmp_path / "build/test" / side / "name.png").exists()
-    assert "firmware:  200 (text/plain) 'test-c'" in failures["comparison/test.yaml:9 request GET /"]
-    assert "pixels differ" in failures["comparison/test.yaml:12 screenshot name.png"]
+    assert "firmware:  200 (text/plain) 'test-c'" in failures["comparison/test.yaml request GET /"]
+    assert "pixels differ" in failures["comparison/test.yaml screenshot name.png"]
     assert not list((tmp_path / "tmp").glob("kube32-test-*"))
 
 

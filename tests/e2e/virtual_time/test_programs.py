@@ -114,7 +114,8 @@ def chatter():
         raise ValueError("once")
 """
     done = run_test(write(tmp_path, main_py=program, test_yaml="steps: [advance: 2m]\n"), *BOTH)
-    assert (done.returncode, done.stdout.count("FAILED exceptions and restarts")) == (1, 2), done.stdout
+    assert (done.returncode, done.stdout.count("FAILED test.yaml:1 advance 2m")) == (1, 2), done.stdout
+    assert done.stdout.count("ValueError: once") == 2, done.stdout
 
 
 def test_the_first_difference_between_the_nodes_is_named(tmp_path):

@@ -40,7 +40,9 @@ rules.rules:
   retrigger: rules/reader.py:_retrigger
 
 test:
-  hardware projects secrets setup steps strict timeout unmocked worker: testing/plan.py:_plan
+  hardware never projects secrets setup steps strict timeout unmocked worker: testing/plan.py:_plan
+test.never:
+  for log pin reading simulator-only: testing/never.py:_entry
 test.projects:
   folder hardware: testing/neighbors.py:read
 step:
@@ -53,7 +55,7 @@ step:
 step.request:
   body compare contains eventually headers method path status: testing/plan.py:_request
 step.wait:
-  exception exit led log mock peer pin reading spi strip text: testing/plan.py:_wait
+  exception exit led log mock peer pin reading spi strip text within: testing/plan.py:_wait
 step.wait.mock:
   contains headers method url: testing/mock_calls.py:read
 step.wait.peer:
@@ -65,7 +67,7 @@ step.pulse:
 step.stays:
   for pin reading: testing/time_steps.py:read_stays
 step.mock:
-  body file headers method reason status url: testing/world.py:read_mock
+  body delay file headers method reason status unreachable url: testing/world.py:read_mock
 step.peer:
   address close format greeting refuse replies reset send: testing/socket_steps.py:read_peer
 step.send:

@@ -46,6 +46,8 @@ async def test_the_newest_matching_mock_responds(tmp_path, monkeypatch, method, 
             "body": base64.b64encode(b).decode(),
             "reason": None,
             "headers": [],
+            "delay_s": 0,
+            "is_unreachable": False,
         }
         for u, m, s, b in MOCKS
     ]

@@ -7,9 +7,10 @@ import pytest
 
 from kube32.console.errors import UserError
 from kube32.operations.board.pin_conditions import PinCondition
-from kube32.testing.history import waveforms
+from kube32.testing.history import files, plot
 from kube32.testing.history.comparison import first_difference
 from kube32.testing.history.pins import TESTED, Pin, PinHistory
+from kube32.testing.history.readings import ReadingHistory
 from kube32.testing.history.reasons import Logged, last_changes
 from kube32.testing.timing.meeting import Meeting
 from kube32.testing.timing.timeline import FIRST_DATE_MS, Timeline
@@ -114,7 +115,7 @@ def test_changes_of_one_instant_keep_their_order(tmp_path):
 
 def test_the_vcd_file_has_bits_vectors_and_open_pins(tmp_path):
     history = recorded(tmp_path / "pins", [(1000, 15, FULL), (1000, 4, 5), (2000, 15, "open")])
-    assert waveforms.vcd(history).decode().splitlines()[1:] == [
+    assert list(files.vcd_lines(history))[1:] == [
         *("$timescale 1 ms $end", "$scope module pins $end"),
         *("$var wire 16 p0 lamp_GPIO_4 $end", "$var wire 1 p1 valve_GPIO_15 $end"),
         *("$upscope $end", "$enddefinitions $end"),
@@ -124,14 +125,14 @@ def test_the_vcd_file_has_bits_vectors_and_open_pins(tmp_path):
 
 def test_the_plot_of_a_day_shows_a_pulse_of_a_millisecond(tmp_path):
     changes = [(0, 15, 0), (43_200_000, 15, FULL), (43_200_001, 15, 0)]
-    plot = ElementTree.fromstring(waveforms.svg(recorded(tmp_path / "pins", changes, 86_400_000)))
-    assert plot[-1].get("d").endswith("H720V16.0V44.0V44.0H1220")
+    svg = ElementTree.fromstring(plot.svg(recorded(tmp_path / "pins", changes, 86_400_000), ReadingHistory()))
+    assert svg[-1].get("d").endswith("H720V16.0V44.0V44.0H1220")
 
 
 def test_the_plot_has_a_scale_for_each_pin_with_a_duty(tmp_path):
     changes = [(0, 4, FULL // 2), (0, 15, FULL)]
-    plot = ElementTree.fromstring(waveforms.svg(recorded(tmp_path / "pins", changes, 1000)))
-    scale = [(each.text, each.get("y")) for each in plot if (each.text or "").endswith("%")]
+    svg = ElementTree.fromstring(plot.svg(recorded(tmp_path / "pins", changes, 1000), ReadingHistory()))
+    scale = [(each.text, each.get("y")) for each in svg if (each.text or "").endswith("%")]
     assert scale == [("100%", "20"), ("0%", "48")]
 
 

@@ -8,7 +8,7 @@ from kube32.net.mock_log import Call
 from kube32.testing import logs, mock_calls
 from kube32.testing.incidents import Incidents, Period
 
-POD = {"metadata": {"name": "app"}}
+POD = "app"
 TIME = "1970-01-01T00:01:40Z"
 NOW, EARLIER = [Period(99, 101)], [Period(10, 20)]
 TRACEBACK = ("Traceback (most recent call last):", '  File "main.py", line 7, in tick', "OSError: no reading")

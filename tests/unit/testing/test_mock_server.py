@@ -11,7 +11,7 @@ from kube32.testing import mock_server
 async def test_a_call_with_the_whole_url_gets_its_mock_and_is_recorded(tmp_path):
     mocks, url = tmp_path / "mocks.json", "https://a.example:443/v1/a%20b?x=1"
     mock = {"url": url, "method": "POST", "status": 201, "body": base64.b64encode(b"made").decode()}
-    mock |= {"reason": "So Fine", "headers": [["ETag", "1"]]}
+    mock |= {"reason": "So Fine", "headers": [["ETag", "1"]], "delay_s": 0, "is_unreachable": False}
     mocks.write_text(json.dumps([mock]))
     async with await mock_server.start(mocks) as server:
         reader, writer = await asyncio.open_connection(*server.sockets[0].getsockname())

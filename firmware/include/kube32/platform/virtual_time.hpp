@@ -31,7 +31,11 @@ class VirtualTime {
 
     // Another process may have something to read, so the clock must wait for it.
     virtual void note_traffic() = 0;
-    virtual void note_log(size_t bytes) = 0;
+    // These four add to the test's record.
+    virtual void note_pin_change() = 0;
+    virtual void note_line(std::string_view space, std::string_view pod, std::string_view line) = 0;
+    virtual void note_exit(std::string_view space, std::string_view pod, int32_t code,
+                           std::string_view message) = 0;
     virtual void note_event(std::string_view space, std::string_view topic, Bytes payload) = 0;
 
     virtual void note_clock_read(const void *pod) = 0;

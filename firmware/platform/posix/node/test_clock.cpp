@@ -3,6 +3,7 @@
 
 #include "kube32/base/interrupts.hpp"
 #include "kube32/generated/limits.hpp"
+#include "kube32/generated/names.hpp"
 #include "kube32/platform/heap.hpp"
 #include "kube32/platform/pod_clock.hpp"
 #include "kube32/platform/system.hpp"
@@ -29,16 +30,19 @@ namespace {
 constexpr std::string_view device_topics = "device.";
 
 struct Turn {
-    int64_t now_ms, until_ms, unix_offset_ms, pod_offset_ms, holds_pods;
+    int64_t now_ms, until_ms, unix_offset_ms, pod_offset_ms, holds_pods, stops_at;
 };
 
 struct Report {
-    int64_t now_ms, due_ms, has_traffic, has_logged, fault, trailer_bytes;
+    int64_t now_ms, due_ms, has_traffic, fault, trailer_bytes;
 };
 
-struct EventHead {
+enum class Kind : uint16_t { event = 1, line = 2, exit = 4, pin = 8 };
+
+struct EntryHead {
     int64_t at_ms;
-    uint16_t space_bytes, topic_bytes;
+    Kind kind;
+    uint16_t source_bytes;
     uint32_t payload_bytes;
 };
 
@@ -93,14 +97,13 @@ class TestClock final : public platform::VirtualTime {
                 return 0;
             }
             const uint64_t due_ms = std::min(timer_ms, alarm_ms_);
-            const bool has_logged = logged_bytes_ >= limits::virtual_log_bytes;
-            if (!has_traffic_ && !has_logged && due_ms <= uint64_t(turn_.until_ms)) {
+            if (!has_traffic_ && !must_report_ && due_ms <= uint64_t(turn_.until_ms)) {
                 move_to(due_ms);
                 continue;
             }
-            report({int64_t(now_ms_), int64_t(due_ms), has_traffic_, has_logged, 0, 0}, events_);
-            events_.clear();
-            logged_bytes_ = has_logged ? 0 : logged_bytes_;
+            report({int64_t(now_ms_), int64_t(due_ms), has_traffic_, 0, 0}, entries_);
+            entries_.clear();
+            must_report_ = false;
             take_turn();
         }
     }
@@ -112,13 +115,28 @@ class TestClock final : public platform::VirtualTime {
     }
 
     void note_traffic() override { has_traffic_ = true; }
-    void note_log(size_t bytes) override { logged_bytes_ += bytes; }
+
+    void note_pin_change() override {
+        if (stops_at(Kind::pin)) {
+            note(Kind::pin, "", "", "");
+        }
+    }
+
+    void note_line(std::string_view space, std::string_view pod, std::string_view line) override {
+        note(Kind::line, space, pod, line.substr(0, limits::pod_log_line_bytes));
+        must_report_ |= line.starts_with(names::handler_failed_prefix);
+    }
+
+    void note_exit(std::string_view space, std::string_view pod, int32_t code,
+                   std::string_view message) override {
+        const heap::OffBoard of_the_test;
+        note(Kind::exit, space, pod, std::to_string(code).append(" ").append(message));
+        must_report_ = true;
+    }
+
     void note_event(std::string_view space, std::string_view topic, Bytes payload) override {
         if (topic.starts_with(device_topics)) {
-            const heap::OffBoard of_the_test;
-            const EventHead head{int64_t(now_ms_), uint16_t(space.size()), uint16_t(topic.size()),
-                                 uint32_t(payload.size())};
-            events_.append(bytes_of_record(head)).append(space).append(topic).append(as_text(payload));
+            note(Kind::event, space, topic.substr(device_topics.size()), as_text(payload));
         }
     }
 
@@ -157,7 +175,7 @@ class TestClock final : public platform::VirtualTime {
     }
 
     [[noreturn]] void fail(Fault fault, std::string_view pod_name) override {
-        report({int64_t(now_ms_), 0, 0, 0, int64_t(fault), 0}, pod_name);
+        report({int64_t(now_ms_), 0, 0, int64_t(fault), 0}, pod_name);
         _exit(EXIT_FAILURE);
     }
 
@@ -175,6 +193,16 @@ class TestClock final : public platform::VirtualTime {
         const void *reader = nullptr;
         uint64_t reads = 0, calls = 0, draws = 0, computing_since_ns = 0;
     };
+
+    bool stops_at(Kind kind) const { return (turn_.stops_at & int64_t(kind)) != 0; }
+
+    void note(Kind kind, std::string_view space, std::string_view name, std::string_view payload) {
+        const heap::OffBoard of_the_test;
+        const EntryHead head{int64_t(now_ms_), kind, uint16_t(space.size() + 1 + name.size()),
+                             uint32_t(payload.size())};
+        entries_.append(bytes_of_record(head)).append(space).append("/").append(name).append(payload);
+        must_report_ |= stops_at(kind) || entries_.size() >= limits::virtual_log_bytes;
+    }
 
     bool is_busy_waiting(const void *pod) const {
         return instant_.reader == pod && instant_.reads >= limits::virtual_busy_reads;
@@ -265,9 +293,9 @@ class TestClock final : public platform::VirtualTime {
     Turn turn_{};
     Instant instant_;
     bool has_traffic_ = false;
-    size_t logged_bytes_ = 0;
+    bool must_report_ = false;
     uint64_t alarm_ms_ = UINT64_MAX;
-    std::string events_;
+    std::string entries_;
     std::vector<pollfd> quiet_;
     std::map<uint32_t, Alarm> alarms_;
     std::map<const void *, BusyWait> busy_waits_;
@@ -291,7 +319,7 @@ async::Task<void> follow_shifted_clock(async::Loop &loop) {
 }
 
 Error join_test_clock() {
-    const char *address = std::getenv("KUBE32_VIRTUAL_TIME");
+    const char *address = std::getenv("KUBE32_TEST_CLOCK");
     if (address == nullptr || *address == '\0') {
         return {};
     }
@@ -299,7 +327,7 @@ Error join_test_clock() {
     const auto port = uint16_t(std::strtoul(address, &token, 10));
     static TestClock clock;
     if (*token != ':' || !clock.join(port, std::strtoull(token + 1, nullptr, 10))) {
-        return Error(ErrorKind::argument, "KUBE32_VIRTUAL_TIME names no running test");
+        return Error(ErrorKind::argument, "KUBE32_TEST_CLOCK names no running test");
     }
     platform::joined_virtual_time = &clock;
     return {};

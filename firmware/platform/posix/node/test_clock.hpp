@@ -6,7 +6,7 @@
 
 namespace kube32::node {
 
-// With KUBE32_VIRTUAL_TIME, it waits for the first turn, and the process follows the test's clock from then
+// With KUBE32_TEST_CLOCK, it waits for the first turn, and the process follows the test's clock from then
 // on. The process exits when the test has ended.
 Error join_test_clock();
 

@@ -13,7 +13,7 @@ from collections.abc import AsyncIterator, Awaitable, Callable, Iterable
 from dataclasses import dataclass
 from itertools import islice
 
-from kube32.contract import Limits, text
+from kube32.contract import NAMES, Limits, text
 from kube32.formats.times import rfc3339_nano
 from kube32.kubelet.calls.buckets import TokenBucket
 from kube32.model.luggage import LogLine
@@ -51,10 +51,14 @@ class LogQuery:
 
 
 class ContainerLog:
-    """The lines of one container run. The pod's thread calls `write`, the event loop all others."""
+    """The lines of one container run. The pod's thread calls `write`, the event loop all others.
 
-    def __init__(self, limits: Limits) -> None:
+    `pod` is the NAMESPACE/NAME under which a test in virtual time records the lines.
+    """
+
+    def __init__(self, limits: Limits, pod: str = "") -> None:
         self._limits = limits
+        self._pod = pod
         self._lines: deque[Line] = deque()
         self._bytes = 0
         self._next = 0
@@ -90,19 +94,29 @@ class ContainerLog:
             self._write_line(line)
 
     def _write_line(self, line: str) -> None:
-        if not self._bucket.take():
-            with self._lock:
-                self._dropped += 1
+        if self._bucket.take():
+            self.note(line)
             return
-        self.note(line)
+        with self._lock:
+            self._dropped += 1
+        self._tell_test(line)
 
-    def note(self, line: str) -> None:
-        """Takes a line of the node's own, which the limit of the pod's lines does not drop."""
+    def _tell_test(self, line: str) -> None:
+        if virtual_time.current:
+            is_failure = line.startswith(NAMES.handler_failed_prefix)
+            virtual_time.current.note_line(self._pod, self._encoded(line), is_failure=is_failure)
+
+    def _encoded(self, line: str) -> bytes:
         try:
             data = line.encode("utf-8", "surrogateescape")  # stdout need not be UTF-8
         except UnicodeEncodeError:
             data = line.encode("utf-8", "replace")
-        data = data[: self._limits.pod_log_line_bytes]
+        return data[: self._limits.pod_log_line_bytes]
+
+    def note(self, line: str) -> None:
+        """Takes a line of the node's own, which the limit of the pod's lines does not drop."""
+        data = self._encoded(line)
+        self._tell_test(line)
         with self._lock:
             if self._dropped:
                 self._append_dropped()
@@ -129,8 +143,6 @@ class ContainerLog:
     def _append(self, data: bytes, unix_ns: int | None = None) -> None:
         self._lines.append(Line(self._next, time.time_ns() if unix_ns is None else unix_ns, data))
         self._next += 1
-        if virtual_time.current:
-            virtual_time.current.note_log(len(data) + LINE_OVERHEAD)
         self._bytes += len(data) + LINE_OVERHEAD
         while self._bytes > self._limits.pod_log_ring_bytes and self._lines:
             self._bytes -= len(self._lines.popleft().data) + LINE_OVERHEAD

@@ -14,6 +14,7 @@ from kube32.kubelet._sockets.table import SocketTable
 from kube32.kubelet.calls.calls import Exit, Exits
 from kube32.kubelet.calls.logs import ContainerLog
 from kube32.kubelet.calls.pod_thread import PodThread
+from kube32.kubelet.pods import under_test
 from kube32.kubelet.pods.early_events import EarlyEvents
 from kube32.kubelet.pods.freezer import MOVE
 from kube32.kubelet.pods.hardware import release_outputs
@@ -271,6 +272,7 @@ class Container:
             if self._starts.ran and not self._renewing and not await self._wait_before_restart():
                 return
             self._renewing = False
+            await under_test.wait_for_inputs(lambda: self._stopping)
             exit_ = await self._run_once()
             self._on_end(exit_)
             if self._stopping or exit_.restore_failed:
@@ -319,6 +321,12 @@ class Container:
             self._backoff.ran(asyncio.get_running_loop().time() - run.started)
         self._starts.ended()
         self.record.end(exit_)
+        under_test.note_exit(
+            self._context,
+            exit_,
+            restarts=restarts(self._policy, exit_.code, init=self.record.init),
+            is_stopping=self._stopping,
+        )
         if exit_.restore_failed:
             self._context.fail()
             self._context.event("RestoreError", container=self.name, cause=exit_.message)

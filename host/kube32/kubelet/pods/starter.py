@@ -97,7 +97,7 @@ class Starter:
         self.digest = module.digest
         if self._init and module.kind == "request":
             raise ConfigError(text.statuses.init_stays(container=container.get("name", "")))
-        log = self.log = ContainerLog(node.limits)
+        log = self.log = ContainerLog(node.limits, "/".join(context.key))
         services = self._services(log)
         found, held = Unpacked(), []
         try:

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Protocol
 if TYPE_CHECKING:
     from kube32.system.virtual_time.node import NodeClock
 
-VARIABLE = "KUBE32_VIRTUAL_TIME"
+VARIABLE = "KUBE32_TEST_CLOCK"
 
 STEADY_VARIABLE = "KUBE32_STEADY_CLUSTER"
 """The runner sets this to 1 if the test never stops its control plane and cannot lose one node alone."""

@@ -12,7 +12,7 @@ from typing import Any, NoReturn
 from kube32.system import virtual_time
 from kube32.system.virtual_time import protocol
 from kube32.system.virtual_time.loop import DELIVERY_S, ClockSelector, Ready, VirtualLoop
-from kube32.system.virtual_time.protocol import Fault, Published, Report, Turn
+from kube32.system.virtual_time.protocol import Entry, Fault, Kind, Report, Turn
 from kube32.system.virtual_time.threads import Rules, Threads
 
 _SENDING_METHODS = ("send", "sendall", "sendmsg", "sendto", "connect", "connect_ex", "shutdown", "close")
@@ -32,8 +32,8 @@ class NodeClock(ClockSelector):
         self.has_traffic = False
         self.has_callbacks = False
         self._rules = rules
-        self._events = bytearray()
-        self._logged_bytes = 0
+        self._entries = bytearray()
+        self._must_report = False
         self._timer_ms = 0
         self._draws = self._draws_at_ms = 0
         runner = socket.create_connection((protocol.HOST, port))
@@ -68,12 +68,28 @@ class NodeClock(ClockSelector):
         bits = (bits ^ bits >> 27) * 0x94D049BB133111EB & _WORD
         return (bits ^ bits >> 31) & 0xFFFFFFFF
 
-    def note_log(self, size: int) -> None:
-        self._logged_bytes += size
+    def note_line(self, pod: str, line: bytes, *, is_failure: bool) -> None:
+        """`pod` is NAMESPACE/NAME."""
+        self._note(Kind.LINE, pod, line)
+        self._must_report |= is_failure
+
+    def note_exit(self, pod: str, code: int, message: str) -> None:
+        """`pod` is NAMESPACE/NAME."""
+        self._note(Kind.EXIT, pod, f"{code} {message}".encode(errors="replace"))
+        self._must_report = True
 
     def note_event(self, namespace: str, topic: str, payload: bytes) -> None:
         if topic.startswith(protocol.DEVICE_TOPICS):
-            self._events += Published(self.now_ms, namespace, topic, payload).packed()
+            self._note(Kind.EVENT, f"{namespace}/{topic.removeprefix(protocol.DEVICE_TOPICS)}", payload)
+
+    def note_pin_change(self) -> None:
+        if self._turn.stops_at & Kind.PIN.value:
+            self._note(Kind.PIN, "", b"")
+
+    def _note(self, kind: Kind, source: str, payload: bytes) -> None:
+        self._entries += Entry(self.now_ms, kind, source, payload).packed()
+        if self._turn.stops_at & kind.value or len(self._entries) >= self._rules.log_bytes:
+            self._must_report = True
 
     def run_until(self, timer_ms: int) -> Ready:
         self.has_callbacks, self._timer_ms = False, timer_ms
@@ -98,22 +114,20 @@ class NodeClock(ClockSelector):
 
     def _limit_ms(self) -> int:
         """How far the clock may move before the loop or another process must run."""
-        must_stay = self.has_callbacks or self.has_traffic or self._logged_bytes >= self._rules.log_bytes
+        must_stay = self.has_callbacks or self.has_traffic or self._must_report
         return self.now_ms if must_stay else min(self._timer_ms, self._turn.until_ms)
 
     def _report(self, due_ms: int) -> None:
-        has_logged = self._logged_bytes >= self._rules.log_bytes
         for catch_up in self.before_reports:
             catch_up()
-        report = Report(self.now_ms, due_ms, self.has_traffic, has_logged, 0, len(self._events))
-        self._transmit(report, self._events)
-        self._events.clear()
-        if has_logged:
-            self._logged_bytes = 0
+        report = Report(self.now_ms, due_ms, self.has_traffic, 0, len(self._entries))
+        self._transmit(report, self._entries)
+        self._entries.clear()
+        self._must_report = False
 
     def _fail(self, fault: Fault, pod: str) -> NoReturn:
         name = pod.encode()
-        self._transmit(Report(self.now_ms, 0, False, False, fault, len(name)), name)
+        self._transmit(Report(self.now_ms, 0, False, fault, len(name)), name)
         os._exit(1)
 
     def _transmit(self, report: Report, trailer: bytes | bytearray) -> None:

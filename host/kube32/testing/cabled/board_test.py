@@ -34,6 +34,7 @@ class BoardTest:
             plan,
             setup=[step for step in plan.setup if not step.is_simulator_only],
             steps=[step for step in plan.steps if not step.is_simulator_only],
+            never=tuple(never for never in plan.never if not never.is_simulator_only),
         )
         self._devices = {name: each for name, each in subject.devices.items() if name not in subject._homes}
         self.stand_ins = StandIns(self._plan, self._devices, has_code=subject.has_code)

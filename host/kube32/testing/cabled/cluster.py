@@ -1,6 +1,5 @@
 """The temporary cluster of a physical board. Its other nodes are those of the simulator."""
 
-import time
 from contextlib import AsyncExitStack
 from datetime import tzinfo
 from types import TracebackType
@@ -43,13 +42,13 @@ class CabledCluster(TemporaryCluster):
 
     def set_clock(self, clock: Clock, zone: tzinfo) -> None:
         super().set_clock(clock, zone)
-        self._cable.set_clock(time.time() + self._offset_s if clock.time_of_day else 0)
+        self._cable.set_clock(self.date_s())
 
-    async def restart(self, *, power_cut: bool) -> None:
+    async def restart(self, *, power_cut: bool, outage_s: float = 0) -> None:
         """The control plane restarts first, so that the others find it."""
         if self._is_alone:
             await self._cable.restart(power_cut=power_cut)
-        await super().restart(power_cut=power_cut)
+        await super().restart(power_cut=power_cut, outage_s=outage_s)
         if not self._is_alone:
             await self._cable.restart(power_cut=power_cut)
 

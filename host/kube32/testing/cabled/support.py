@@ -8,7 +8,7 @@ from kube32.model.objects import Obj, spec_of
 from kube32.testing.cabled import stays
 from kube32.testing.cabled.stand_ins import Change, StandIns, changes_of
 from kube32.testing.device_steps import Operate
-from kube32.testing.plan import SIMULATOR_ONLY, START, STOP, Plan
+from kube32.testing.plan import SIMULATOR_ONLY, START, STOP, Disruption, Plan
 from kube32.testing.time_steps import Advance
 
 MOST_MINUTES = 60
@@ -52,18 +52,20 @@ def check(
                 found.append(f"no stand-in driver can do this for {target}")
         if isinstance(step.action, Operate) and step.action.device in stand_ins.names:
             found.append(f"{step.action.device} has a stand-in driver, which takes no actions")
-        if isinstance(step.action, Advance):
-            condition = step.action.condition
-            if condition and not stays.is_checkable(condition, devices, stand_ins.names):
-                found.append(_UNRECORDED)
-            elif step.action.ms > left_ms:
-                found.append(
-                    f"advance and stays wait in real time there, for at most {MOST_MINUTES} minutes in all"
-                )
-            else:
-                left_ms -= step.action.ms
+        condition = step.action.condition if isinstance(step.action, Advance) else None
+        if condition and not stays.is_checkable(condition, devices, stand_ins.names):
+            found.append(_UNRECORDED)
+        elif isinstance(step.action, Disruption) and step.action.outage_ms:
+            found.append("the cable cannot keep the board without power")
+        elif step.virtual_ms > left_ms:
+            found.append(
+                f"advance and stays wait in real time there, for at most {MOST_MINUTES} minutes in all"
+            )
+        else:
+            left_ms -= step.virtual_ms
         if found:
             lines.append(f"  {step.title}: {found[0]}")
+    lines += [f"  {never.title}: the board keeps no record of the whole test" for never in plan.never]
     if lines:
         advice = f'To leave a step out there, add "{SIMULATOR_ONLY}: true" to it.'
         raise UserError(

@@ -1,1 +1,1 @@
-"""The pin changes of a test in virtual time: reading, comparing, explaining and saving them."""
+"""The record of a test: its pin changes, readings and log lines, and the code that judges and saves them."""

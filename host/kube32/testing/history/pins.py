@@ -1,10 +1,12 @@
 """Follows the file in which the nodes record each change of an output (kube32.hardware.history)."""
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import NamedTuple
 
 from kube32.model.objects import Obj, spec_of
+from kube32.operations.board.pin_conditions import FULL_DUTY
+from kube32.testing.history.spool import Spool
 from kube32.testing.timing.timeline import Timeline
 
 TESTED = ""
@@ -24,12 +26,17 @@ class Change(NamedTuple):
     step: str = ""
 
 
+def has_had_a_duty(changes: Iterable[Change]) -> bool:
+    """Whether a pin has been between low and high."""
+    return any(change.duty not in (None, 0, FULL_DUTY) for change in changes)
+
+
 class PinHistory:
     """`changes` has those of each pin in order, as of the last `update`. All pins are open while the nodes start."""
 
     def __init__(self, file: Path, timeline: Timeline) -> None:
         self.timeline = timeline
-        self.changes: dict[Pin, list[Change]] = {}
+        self.changes: dict[Pin, Spool[Change]] = {}
         self.end_ms = 0
         """The test's time at the last `update`."""
         self.step = ""
@@ -61,20 +68,24 @@ class PinHistory:
         return self.changes[pin][-1].duty if pin in self.changes else None
 
     def update(self, node_ms: int) -> None:
-        """Reads the new lines. `node_ms` is the nodes' clock, which must stand."""
+        """Reads the new lines. `node_ms` is the nodes' clock."""
         self.end_ms = self.timeline.test_ms(node_ms)
         if not self._file.exists():
             return
         with self._file.open("rb") as file:
             file.seek(self._offset)
-            lines = file.read()
-        self._offset += len(lines)
-        for line in lines.decode().splitlines():
-            microseconds, node, number, duty = line.split()
-            at_ms = int(microseconds) // 1000
-            if number != "all" and not self.timeline.is_paused(at_ms):
-                pin = Pin(TESTED if node == self._tested_node else node, int(number))
-                self._add(pin, self.timeline.test_ms(at_ms), None if duty == "open" else int(duty))
+            for line in file:
+                if not line.endswith(b"\n"):  # a node in real time is still writing it
+                    break
+                self._offset += len(line)
+                self._add_line(line.decode())
+
+    def _add_line(self, line: str) -> None:
+        microseconds, node, number, duty = line.split()
+        at_ms = int(microseconds) // 1000
+        if number != "all" and not self.timeline.is_paused(at_ms):
+            pin = Pin(TESTED if node == self._tested_node else node, int(number))
+            self._add(pin, self.timeline.test_ms(at_ms), None if duty == "open" else int(duty))
 
     def open_all(self, node_ms: int) -> None:
         """For nodes that are about to stop."""
@@ -84,4 +95,6 @@ class PinHistory:
 
     def _add(self, pin: Pin, at_ms: int, duty: int | None) -> None:
         if duty != self.duty_of(pin):
-            self.changes.setdefault(pin, []).append(Change(at_ms, duty, self.step))
+            if pin not in self.changes:
+                self.changes[pin] = Spool()
+            self.changes[pin].append(Change(at_ms, duty, self.step))

@@ -7,6 +7,7 @@ from typing import NamedTuple
 
 from kube32.operations.board.pin_conditions import FULL_DUTY, duty_text
 from kube32.testing.history.pins import Change, Pin, PinHistory
+from kube32.testing.history.spool import Spool
 
 _SHOWN = 10
 _FADE_STEP_MS = 60_000
@@ -35,19 +36,19 @@ def last_changes(history: PinHistory, rules_log: Sequence[Logged], reasons: Mapp
     label, lines = history.timeline.label, []
     for row in rows[-_SHOWN:]:
         device = history.device_of(row.pin)
-        is_newest = row.last is history.changes[row.pin][-1]
+        is_newest = row.last == history.changes[row.pin][-1]
         log = (
             rules_log if final[row.pin, row.first.at_ms] is row else ()
         )  # a rule has the last word of its instant
         reason = _reason(row.first, device, log, reasons.get(device, "") * is_newest)
         state = duty_text(row.last.duty)
-        if row.first is not row.last:
+        if row.first != row.last:
             state = f"fades, and has reached {state} at {label(row.last.at_ms)}"
         lines.append(f"pin: {label(row.first.at_ms)} {history.title(row.pin)} {state}: {reason}")
     return lines
 
 
-def _rows(pin: Pin, changes: Sequence[Change]) -> Iterator[_Row]:
+def _rows(pin: Pin, changes: Spool[Change]) -> Iterator[_Row]:
     """The newest first."""
     last = len(changes) - 1
     while last >= 0:
@@ -58,9 +59,9 @@ def _rows(pin: Pin, changes: Sequence[Change]) -> Iterator[_Row]:
         last = first - 1
 
 
-def _continues_fade(changes: Sequence[Change], index: int) -> bool:
+def _continues_fade(changes: Spool[Change], index: int) -> bool:
     """Whether a change is a small step from the duty before it, which was itself one."""
-    window = changes[max(0, index - 2) : index + 1]
+    window = [changes[each] for each in range(max(0, index - 2), index + 1)]
     duties = [change.duty for change in window if change.duty is not None]
     if len(duties) < 3 or window[2].at_ms - window[1].at_ms > _FADE_STEP_MS:
         return False

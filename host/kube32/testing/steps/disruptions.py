@@ -12,7 +12,7 @@ from kube32.operations.migration import checkpoints
 from kube32.testing.host_ports import Clients
 from kube32.testing.incidents import Period
 from kube32.testing.not_yet import NotYet
-from kube32.testing.plan import START, STOP
+from kube32.testing.plan import START, STOP, Disruption
 from kube32.testing.steps.context import STARTS_S, Context
 from kube32.testing.steps.inputs import Inputs
 from kube32.testing.steps.workload import Workload
@@ -37,26 +37,28 @@ class Disruptions:
         self._neighbors = neighbors
         self._started = started
 
-    async def run(self, kind: str) -> None:
-        if kind == STOP:
+    async def run(self, disruption: Disruption) -> None:
+        if disruption.kind == STOP:
             await self._stop_control_plane()
-        elif kind == START:
+        elif disruption.kind == START:
             await self._test.nodes.start_control_plane()
             await self._test.bypass.close()
             await self._test.until(self._reach_board, STARTS_S)
         else:
-            await self._disrupt(kind)
+            await self._disrupt(disruption)
 
-    async def _disrupt(self, kind: str) -> None:
+    async def _disrupt(self, disruption: Disruption) -> None:
         await self._test.monitor.settle()
         start_s = self._test.nodes.time.unix_s()
         try:
-            if kind == "migrate":
+            if disruption.kind == "migrate":
                 await self._test.until(self._migrate)
             else:
-                await self._restart(power_cut=kind == "power-cut")
+                await self._restart(disruption.outage_ms, power_cut=disruption.kind == "power-cut")
         finally:
-            self._test.monitor.incidents.disruptions.append(Period(start_s, self._test.nodes.time.unix_s()))
+            self._test.nodes.record.incidents.disruptions.append(
+                Period(start_s, self._test.nodes.time.unix_s())
+            )
 
     async def _migrate(self) -> None:
         pod = await self._workload.running_pod()
@@ -69,18 +71,18 @@ class Disruptions:
         if status["phase"] != "Completed":
             raise UserError(checkpoints.failure("the migration failed", status), 1)
 
-    async def _restart(self, *, power_cut: bool) -> None:
+    async def _restart(self, outage_ms: int, *, power_cut: bool) -> None:
         """The other node is cordoned meanwhile, because a node that shuts down would migrate the pod to it."""
         others = await self._others(await self._started())
         await self._cordon(others, True)
         stopped_s = self._test.nodes.time.unix_s()
-        async with self._test.nodes.time.starting():
-            await self._test.nodes.restart(power_cut=power_cut)
+        async with self._test.nodes.time.starting(outage_ms):
+            await self._test.nodes.restart(power_cut=power_cut, outage_s=outage_ms / 1000)
             self._clients.close()
             await self._test.until(self._reach_board, STARTS_S)
             await self._inputs.restore()
-        if self._inputs.has_parts:
-            self._test.monitor.incidents.without_parts.append(
+        if self._inputs.has_parts and self._inputs.is_physical:
+            self._test.nodes.record.incidents.without_parts.append(
                 Period(stopped_s, self._test.nodes.time.unix_s())
             )
         await self._started()

@@ -42,7 +42,8 @@ class Inputs:
         self._plugged: dict[str, bool] = {}
         self._are_drivers_told = False
         self.has_parts = False
-        """Whether a step has connected a part, which is missing for a moment after a restart."""
+        """Whether a step has connected a part, which a physical board lacks for a moment after a restart."""
+        self.is_physical = stand_ins is not None
 
     async def apply(self, action: Input) -> None:
         if await self._change_stand_in(action.part, action.plugs):

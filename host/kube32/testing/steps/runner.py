@@ -10,34 +10,35 @@ from pathlib import Path
 from kube32.client.api import ApiClient
 from kube32.client.board import RemoteBoard
 from kube32.client.cluster import Cluster
+from kube32.console.errors import UserError
 from kube32.model.objects import Obj
-from kube32.operations.board import actions
 from kube32.operations.source_lines import SourceLines
 from kube32.testing.cabled.stand_ins import StandIns
 from kube32.testing.cabled.stays import Stays
 from kube32.testing.cluster import TemporaryCluster
 from kube32.testing.device_steps import Click, Expect, Operate
+from kube32.testing.history.pulses import Pulses
 from kube32.testing.host_ports import Clients
 from kube32.testing.incidents import Period
 from kube32.testing.mock_calls import ExpectedCall
 from kube32.testing.monitor import Monitor
-from kube32.testing.not_yet import NotYet
+from kube32.testing.never import Never
 from kube32.testing.offline import Bypass
-from kube32.testing.plan import Action, Disruption, Input, Measure, Request, Screenshot, Sleep, Wait
+from kube32.testing.plan import Action, Disruption, Input, Measure, Request, Screenshot, Sleep, Step, Wait
 from kube32.testing.socket_peers import SocketPeers
 from kube32.testing.socket_steps import PeerReset, PeerScript, PeerSend, PeerWait, Send
-from kube32.testing.steps import screen
+from kube32.testing.steps import clocks, screen
 from kube32.testing.steps.context import STARTS_S, Context
 from kube32.testing.steps.devices import Devices
 from kube32.testing.steps.disruptions import Disruptions
 from kube32.testing.steps.inputs import Inputs
+from kube32.testing.steps.own_logs import OwnLogs
+from kube32.testing.steps.verdicts import Verdicts
 from kube32.testing.steps.virtual import VirtualSteps
+from kube32.testing.steps.waits import Waits
 from kube32.testing.steps.workload import Response, Workload, python_devices
 from kube32.testing.time_steps import Advance
-from kube32.testing.virtual_cluster import VirtualCluster
 from kube32.testing.world import Clock, Mock
-
-_SHOWN_CALLS = 5
 
 Observation = Response | bytes | None
 """What is compared between simulator and firmware: a response, or the pixels of a screenshot."""
@@ -71,6 +72,9 @@ class Steps:
     _host_ports: dict[str, int] = field(default_factory=dict)
     """As in Subject."""
     stand_ins: StandIns | None = None
+    never: Sequence[Never] = ()
+    is_strict: bool = True
+    rules_use_clock: bool = False
 
     def __post_init__(self) -> None:
         bypass = Bypass(self.cluster.client.transport)
@@ -81,12 +85,21 @@ class Steps:
         if self.has_rules:
             built_in.add(self.name)
         built_in.update(self._rules.values())
-        self.monitor = Monitor(self.cluster, bypass, built_in, self.nodes.time.unix_s)
-        self._incidents = self.monitor.incidents
+        if self._shares_name and self.name not in python_devices(self.devices):
+            built_in.add(f"{self.name}-driver")
+        record = self._record = self.nodes.record
+        record.namespace, record.built_in = self.cluster.namespace, built_in
+        record.pins.name_pins(self.node, self.devices, self._homes)
+        record.time.timeline.zone = self.zone
+        self.monitor = Monitor(self.cluster, bypass, record, self._rules.values())
+        drivers = [f"{name}-driver" for name in python_devices(self.devices)]
+        self.logs = OwnLogs(record, self.monitor, self.lines, self.name, drivers, self._rules.values())
+        self.verdicts = Verdicts(record, self.never, self.logs.includes, is_strict=self.is_strict)
         test = self._test = Context(
             self.cluster,
             bypass,
             self.monitor,
+            self.verdicts,
             self.nodes,
             self.node,
             self.name,
@@ -98,36 +111,46 @@ class Steps:
         self._board = RemoteBoard(self.cluster.client, self.node)
         self._peers = SocketPeers(lambda target, port: self.nodes._add_peer(target, port))
         self._clients = Clients(self._host_ports)
-        self._workload = Workload(test, self._rules.values(), shares_name=self._shares_name)
+        self._workload = Workload(test, shares_name=self._shares_name)
         self._devices = Devices(test, self._homes)
         self._inputs = Inputs(test, self._devices, self.stand_ins)
         self._disruptions = Disruptions(
             test, self._workload, self._inputs, self._clients, self._neighbors, self.started
         )
+        self._pulses = Pulses(record)
+        self._waits = Waits(test, self._pulses, self._devices, self.logs)
         self._virtual = None
-        if isinstance(self.nodes, VirtualCluster):
-            self.nodes.name_pins(self.node, self.devices, self._homes, self.zone)
+        if record.time.is_virtual:
             self._virtual = VirtualSteps(
-                test, self.nodes, self._devices, self._rules.values(), self.output.name
+                test, self._pulses, self._devices, self._rules.values(), self.output.name
             )
-        self._matched_calls: set[int] = set()
+        self._has_deployed = False
         self._previous_start_s = self._start_s = self.nodes.time.unix_s()
 
-    def begin(self, title: str) -> None:
-        """Starts the step to which exceptions and exits are attributed from now on."""
-        self._incidents.step = title
-        if self._virtual:
-            self._virtual.begin(title)
+    def begin(self, title: str, remaining: Sequence[Step]) -> None:
+        """Starts the step to which all that happens is attributed from now on. It is the first of `remaining`."""
+        self._record.begin(title)
+        self.verdicts.look_ahead(remaining)
         self._previous_start_s, self._start_s = self._start_s, self.nodes.time.unix_s()
 
-    async def run(self, action: Action) -> Observation:
+    async def run(self, step: Step) -> Observation:
         """Raises UserError or ApiError if the step fails."""
+        if not isinstance(step.action, Wait | Expect | ExpectedCall | PeerWait | Screenshot | Advance):
+            self._pulses.look_from_now()
+        observation = await self._run(step.action, step.within_ms / 1000)
+        match step.action:
+            case Advance(_, None) | Sleep(_, None):
+                self._record.update()
+                self._pulses.look_from_now()
+        return observation
+
+    async def _run(self, action: Action, within_s: float = 0) -> Observation:
         match action:
             case Request():
                 response = await self._until(lambda: self._workload.request(action))
                 if action.status >= HTTPStatus.INTERNAL_SERVER_ERROR:
                     start_s = self._previous_start_s if action.eventually else self._start_s
-                    self._incidents.failing_requests.append(Period(start_s, self.nodes.time.unix_s()))
+                    self._record.incidents.failing_requests.append(Period(start_s, self.nodes.time.unix_s()))
                 return response if action.compare else None
             case Screenshot():
                 pixels = await self._until(lambda: screen.take(self._board, self.output, action))
@@ -137,17 +160,11 @@ class Steps:
             case Measure():
                 for target, values in action.targets.items():
                     await self._inputs.change(target, values)
-            case Wait("log", wanted):
-                await self._workload.wait_for_log(wanted)
-            case ExpectedCall():
-                await self._until(lambda: self._match_call(action))
-            case Wait("pin", written) if self._virtual:
-                await self._virtual.wait_for_pin(written)
-            case Wait():
-                await self._until(lambda: self._check(action))
+            case Wait() | Expect() | ExpectedCall():
+                await self._waits.run(action, within_s)
             case Sleep(seconds, after):
                 if after:
-                    await self.run(after)
+                    await self._run(after)
                 await self._sleep(seconds)
             case Advance(length_ms, None):
                 await self._sleep(length_ms / 1000)
@@ -160,20 +177,22 @@ class Steps:
                 await self._inputs.click(action)
             case Operate():
                 await self._devices.operate(action)
-            case Expect():
-                await self._until(lambda: self._devices.expect(action))
             case Clock():
+                if self.rules_use_clock and self._has_deployed:
+                    clocks.check(action, self.nodes.date_s(), self.zone)
                 self.nodes.set_clock(action, self.zone)
             case Mock():
                 self.nodes.add_mock(action)
             case PeerScript():
                 await self._peers.follow(action)
-            case PeerSend() | PeerReset() | PeerWait():
+            case PeerWait():
+                await self._test.wait(lambda: self._peers.use(action), within_s)
+            case PeerSend() | PeerReset():
                 await self._until(lambda: self._peers.use(action))
             case Send():
                 await self._send(action)
-            case Disruption(kind):
-                await self._disruptions.run(kind)
+            case Disruption():
+                await self._disruptions.run(action)
         return None
 
     async def close(self) -> None:
@@ -193,11 +212,17 @@ class Steps:
             await self._until(partial(self._devices.rules_run, self.name), STARTS_S)
         for node in self._rules.keys() - {self.node}:
             await self._until(partial(self._devices.rules_run, self._rules[node]), STARTS_S)
+        self._has_deployed = True
         return pod
 
-    async def log_tail(self) -> list[str]:
-        """The last lines of the logs of the pod, the Python drivers and the rules, for the report of a failure."""
-        return await self._workload.log_tail()
+    async def check_never_was_followed(self) -> None:
+        """Raises UserError for an entry of `never` that cannot have failed, since the record lacks its signal."""
+        if self._virtual is None:
+            return
+        for never in self.never:
+            for condition in never.conditions:
+                if problem := await self._virtual.why_unrecorded(condition):
+                    raise UserError(f"{never.title}: {problem}", 1)
 
     async def last_pin_changes(self) -> list[str]:
         """For the report of a failure. Only a test in virtual time records them."""
@@ -221,27 +246,3 @@ class Steps:
         await self._until(self._workload.running_pod)  # the node opens the port when the container starts
         await self._until(lambda: self._clients.send(step))
         await self._until(lambda: self._clients.finish(step))
-
-    async def _match_call(self, expected: ExpectedCall) -> None:
-        """Each call satisfies one wait."""
-        others = []
-        for number, call in enumerate(self.nodes.mock_calls()):
-            if number in self._matched_calls:
-                continue
-            if expected.matches(call):
-                self._matched_calls.add(number)
-                return
-            others.append(f"received: {expected.describe(call)}")
-        raise NotYet(
-            "\n".join(["the mock has received no new request that matches", *others[-_SHOWN_CALLS:]])
-        )
-
-    async def _check(self, wait: Wait) -> None:
-        if wait.kind == "exception":
-            holds = self._incidents.expect_exception(wait.value)
-        elif wait.kind == "exit":
-            holds = self._incidents.expect_exit(int(wait.value))
-        else:
-            holds = await actions.holds(self._board, await self._board.state(), wait.kind, wait.value)
-        if not holds:
-            raise NotYet(f"expected {wait.kind} {wait.value!r}")

@@ -9,6 +9,7 @@ import socket
 import time
 from collections.abc import Callable
 from dataclasses import dataclass
+from typing import Protocol
 
 from kube32.console.errors import UserError
 from kube32.system.virtual_time import protocol
@@ -27,6 +28,15 @@ _FAULTS = {
 }
 
 
+class Listener(Protocol):
+    """Takes the entries of the nodes' reports."""
+
+    stops_at: int
+
+    def take(self, trailer: bytes) -> bool:
+        """Returns whether the test must run before the clock moves on."""
+
+
 @dataclass(slots=True, eq=False)
 class _Node:
     """It `may_have_input` if another process has sent something since its last turn."""
@@ -41,20 +51,19 @@ class _Node:
 class Conductor(ClockSelector):
     """The callbacks run on the loop's thread, and end the present wait of the loop."""
 
-    def __init__(self, on_logged: Callable[[], None], on_fault: Callable[[UserError], None]) -> None:
+    def __init__(self, on_fault: Callable[[UserError], None]) -> None:
         super().__init__(_FIRST_MS)
         self.unix_offset_ms = time.time_ns() // 1_000_000 - _FIRST_MS
         self.pod_offset_ms = 0
         self.holds_pods = False
         self.is_abandoned = False
         """Set by any thread to end the nodes, even in the middle of a turn."""
-        self.on_events: Callable[[bytes], None] | None = None
+        self.listener: Listener | None = None
         self.standstills = 0
         """While there are any, the loop waits for another thread, and the clock stands."""
         self.pace_from_joins: int | None = None
         """While a process starts a node, the clock stands until so many have joined, and then runs in real time."""
         self.joins = 0
-        self._on_logged = on_logged
         self._on_fault = on_fault
         self._has_called_back = False
         self._paced_until_ms = 0
@@ -154,7 +163,8 @@ class Conductor(ClockSelector):
             node.may_have_input = node is not sender
 
     def _give_turn(self, node: _Node, until_ms: int) -> None:
-        turn = Turn(self.now_ms, until_ms, self.unix_offset_ms, self.pod_offset_ms, self.holds_pods)
+        stops_at = self.listener.stops_at if self.listener else 0
+        turn = Turn(self.now_ms, until_ms, self.unix_offset_ms, self.pod_offset_ms, self.holds_pods, stops_at)
         try:
             node.link.sendall(protocol.TURN.pack(*turn))
             report = Report(*protocol.REPORT.unpack(self._receive(node.link, protocol.REPORT.size)))
@@ -173,11 +183,8 @@ class Conductor(ClockSelector):
             return
         if report.has_traffic:
             self._note_traffic(node)
-        if trailer and self.on_events:
-            self.on_events(trailer)
-        if report.has_logged:
+        if trailer and self.listener and self.listener.take(trailer):
             self._has_called_back = True
-            self._on_logged()
 
     def _drop(self, node: _Node, fault: str) -> None:
         node.link.close()

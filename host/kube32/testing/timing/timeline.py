@@ -38,9 +38,9 @@ class Timeline:
         if self._spans:
             self._spans[-1].end_ms = node_ms
 
-    def resume(self, node_ms: int) -> None:
-        """At a time at which containers start. The test's time continues at the next such time."""
-        self._spans.append(_Span(node_ms, node_ms - next_start_ms(self.test_ms(node_ms))))
+    def resume(self, node_ms: int, outage_ms: int = 0) -> None:
+        """At a time at which containers start. After the outage, the test's time continues at the next such time."""
+        self._spans.append(_Span(node_ms, node_ms - next_start_ms(self.test_ms(node_ms) + outage_ms)))
 
     def test_ms(self, node_ms: int) -> int:
         """The test's time at a time of the nodes' clock."""

@@ -10,30 +10,34 @@ from kube32.system.virtual_time.loop import VirtualLoop
 from kube32.testing.timing.conductor import Conductor
 from kube32.testing.timing.meeting import Meeting
 from kube32.testing.timing.real import RealTime
-from kube32.testing.timing.timeline import Timeline, next_start_ms
+from kube32.testing.timing.timeline import next_start_ms
 
 
 class VirtualTime(RealTime):
     """The steps of each cluster run on a thread of their own, whose event loop follows that cluster's clock."""
 
+    is_virtual = True
+
     def __init__(self, meeting: Meeting) -> None:
-        self.timeline = Timeline()
-        self.has_logged = asyncio.Event()
-        """Set when the logs must be read before a node drops lines."""
-        self.before_pause: Callable[[], None] = lambda: None
-        self.conductor = Conductor(self.has_logged.set, self._note_fault)
+        super().__init__()
+        self.conductor = Conductor(self._note_fault)
         self._meeting = meeting
         self._main_loop = asyncio.get_running_loop()
         self._loop = VirtualLoop(self.conductor)
         self._step_limit: asyncio.Timeout | None = None
 
     @property
-    def test_ms(self) -> int:
-        return self.timeline.test_ms(self.conductor.now_ms)
+    @override
+    def node_ms(self) -> int:
+        return self.conductor.now_ms
 
-    def test_ms_of(self, unix_ms: int) -> int:
-        """The test's time at a node's time stamp."""
-        return self.timeline.test_ms(unix_ms - self.conductor.unix_offset_ms)
+    @override
+    def unix_us_at(self, node_ms: int) -> int:
+        return 1000 * (node_ms + self.conductor.unix_offset_ms)
+
+    @override
+    def label(self, unix_s: float) -> str:
+        return self.timeline.label(self.test_ms_of(unix_s))
 
     def shift_date(self, shift_ms: int) -> None:
         """As Timeline.shift_date."""
@@ -95,14 +99,14 @@ class VirtualTime(RealTime):
 
     @override
     @asynccontextmanager
-    async def starting(self) -> AsyncIterator[None]:
+    async def starting(self, outage_ms: int = 0) -> AsyncIterator[None]:
         """No container starts meanwhile, and the test's time stands, because a boot takes the computer's time."""
         self.before_pause()
         self.timeline.pause(self.conductor.now_ms)
         self.conductor.holds_pods = True
         yield
         await self._sleep_ms(next_start_ms(self.conductor.now_ms + 1) - self.conductor.now_ms)
-        self.timeline.resume(self.conductor.now_ms)
+        self.timeline.resume(self.conductor.now_ms, outage_ms)
         self.conductor.pod_offset_ms = self.timeline.pod_offset_ms
         self.conductor.holds_pods = False
 

@@ -4,6 +4,7 @@
 #include "kube32/platform/files.hpp"
 #include "kube32/platform/heap.hpp"
 #include "kube32/platform/system.hpp"
+#include "kube32/platform/virtual_time.hpp"
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -55,6 +56,9 @@ void PinHistory::force(uint32_t pin, bool level) {
 void PinHistory::change(uint32_t pin, std::optional<uint32_t> duty) {
     if (std::exchange(duties_.at(pin), duty) != duty) {
         append(std::to_string(pin), duty);
+        if (platform::VirtualTime *time = platform::virtual_time()) {
+            time->note_pin_change();
+        }
     }
 }
 
