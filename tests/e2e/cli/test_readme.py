@@ -85,18 +85,15 @@ def test_the_thermostat_of_the_readme(own_cluster, heating):
     house.turns("shed", 15, False)
 
 
+def test_the_day_of_the_readme_passes_on_the_simulator(heating):
+    assert re.search(r"(?m)^kube32-cli test heating$", (MANUAL / "README.md").read_text())
+    assert "test.yaml:4 advance 24h" in passes(heating)
+
+
 @pytest.mark.tier("nightly")
 def test_the_day_of_the_readme_passes_on_the_firmware(heating):
     """It uses the other devkit, whose firmware the suite builds anyway."""
-    options = re.search(r"(?m)^kube32-cli test heating (.*)", (MANUAL / "README.md").read_text())[1]
-    assert "test.yaml:4 advance 24h" in passes(heating, *options.replace("devkit-octal", "devkit").split())
-
-
-def test_the_test_of_the_readme_passes_on_the_simulator(heating):
-    """A day takes minutes there, so the test ends just after the override."""
-    steps = heating / "test.yaml"
-    steps.write_text(steps.read_text().replace("advance: 24h", "advance: 2m"))
-    assert "test.yaml:4 advance 2m" in passes(heating)
+    assert "comparison ok     pin history" in passes(heating, "--control-plane", "devkit")
 
 
 @pytest.mark.parametrize(

@@ -71,7 +71,7 @@ def test_a_c_project_compiles_into_a_unit_test(tmp_path):
     (app / "tests/unit.c").write_text(
         '#include "../main.c"\nint main(void) { handle((Kube32Key){.code = K32_KEY_LEFT}); return x; }'
     )
-    command = "cc -ffunction-sections -Wl,--gc-sections -o build/unit tests/unit.c && build/unit"
+    command = "cc -Ibuild/kube32/include -ffunction-sections -Wl,--gc-sections -o build/unit tests/unit.c && build/unit"
     done = subprocess.run(command, shell=True, cwd=app, capture_output=True, text=True)
     assert (done.returncode, done.stderr) == (23, "")
 

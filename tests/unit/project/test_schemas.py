@@ -125,7 +125,7 @@ def test_the_fields_of_a_test_are_those_of_its_reader(tmp_path):
 
     words, mappings, marked = SCHEMAS["test"]["definitions"]["step"]["anyOf"]
     steps = mappings["properties"]
-    assert ({*words["enum"]}, steps.keys()) == ({*plan._DISRUPTIONS}, plan._READERS.keys())
+    assert ({*words["enum"]}, steps.keys()) == ({*plan._DISRUPTIONS}, {*plan._READERS, "power-cut"})
     assert marked["properties"].keys() == {*words["enum"], *steps, plan.SIMULATOR_ONLY}
     assert listed("x: 1") == SCHEMAS["test"]["properties"].keys()
     for name, step in steps.items():

@@ -15,9 +15,9 @@ SELECTS = ", nodeSelector: {kube32.io/board: cardputer}"
 POD = "{apiVersion: v1, kind: Pod, metadata: {name: app}, spec: {nodeName: desk, containers: [{name: app}]}}"
 CASES = {
     "unnamed": ({"devices.yaml": LAMP % ""}, {"devkit": "devkit"}),
-    "program": ({"main.c": ""}, {"cardputer": "cardputer"}),
-    "unbuilt": ({"main.c": "", "pod.yaml": POD}, {"desk": "cardputer"}),
-    "unbuilt-field": ({"main.c": "", "devices.yaml": "programNode: desk"}, {"desk": "cardputer"}),
+    "program": ({"main.c": ""}, {"devkit": "devkit"}),
+    "unbuilt": ({"main.c": "", "pod.yaml": POD}, {"desk": "devkit"}),
+    "unbuilt-field": ({"main.c": "", "devices.yaml": "programNode: desk"}, {"desk": "devkit"}),
     "faulty": ({"devices.yaml": "devices: ["}, {"devkit": "devkit"}),
     "selected": ({"devices.yaml": LAMP % SELECTS}, {"cardputer": "cardputer"}),
     "named-and-selected": ({"devices.yaml": LAMP % f", nodeName: desk{SELECTS}"}, {"desk": "cardputer"}),
