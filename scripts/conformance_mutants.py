@@ -10,7 +10,6 @@ from functools import partial
 from pathlib import Path
 
 from measure.cluster import JOBS
-from measure.forks import forking
 from measure.parts import PARTS, PREFIXES
 from measure.search import Search, reaching
 from measure.sites import Site
@@ -32,9 +31,8 @@ def score(latest: build.Build, sample: list[Site], results: Path, jobs: int, fol
     search = Search(
         sample, traces, Trials(latest, scenarios.values(), traces).run, partial(print, flush=True)
     )
-    with forking():
-        if number := asyncio.run(until_signal(search.run(jobs))):
-            sys.exit(128 + number)
+    if number := asyncio.run(until_signal(search.run(jobs))):
+        sys.exit(128 + number)
     for name, problem in search.unusable.items():
         print(f"not used, because it fails without a mutant: {name}: {' '.join(problem.split()):.300}")
     for mutant in sorted(set(sample) - search.reported.keys(), key=lambda one: (one.path, one.line)):

@@ -19,7 +19,6 @@ from kube32.conformance.scenario import Scenario
 from kube32.conformance.simulator import NodeProcess
 from kube32.conformance.suite import Cluster
 from kube32.console.errors import UserError
-from measure.forks import forking
 
 JOBS = 3
 """The default number of clusters. Scenarios mostly wait, so this many keep two cores busy."""
@@ -104,7 +103,7 @@ def compare(clusters: Sequence[FirmwareCluster], arguments: Sequence[str]) -> in
     code = 0
     try:
         words = ["--strict", "--disruptive", "--rotate-join-token", *arguments]
-        with forking(), conformance.make_context("conformance", words, obj=Target(None, "", "")) as context:
+        with conformance.make_context("conformance", words, obj=Target(None, "", "")) as context:
             context.meta[CLUSTERS] = [cluster.running for cluster in clusters]
             conformance.invoke(context)
     except click.ClickException as error:

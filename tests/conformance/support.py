@@ -19,11 +19,14 @@ def inventory(cluster):
 
 
 def processes_in(folder):
-    """The IDs of the processes whose command names the folder."""
+    """The IDs of the processes whose command names the folder, and of the forked nodes whose log is in it."""
     found = []
     for command in Path("/proc").glob("[0-9]*/cmdline"):
         try:
-            found += [command.parent.name] * (os.fsencode(folder) in command.read_bytes())
+            words = command.read_bytes()
+            if b"kube32.sim.server" in words:
+                words = os.fsencode((command.parent / "fd/1").readlink())
+            found += [command.parent.name] * (os.fsencode(folder) in words)
         except OSError:
             continue
     return found

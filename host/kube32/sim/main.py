@@ -1,5 +1,7 @@
 """Starts the command kube32-sim."""
 
+import os
+
 
 def main() -> None:
     """Entry point of the script kube32-sim."""
@@ -7,7 +9,8 @@ def main() -> None:
         # In here, since on a busy machine it takes seconds, and Ctrl-C then is to end quietly too.
         from kube32.system import virtual_time
 
-        virtual_time.prepare()
+        if os.environ.get(virtual_time.VARIABLE):
+            virtual_time.prepare()
         from kube32.client.quick_import import collect_seldom
 
         collect_seldom()

@@ -134,6 +134,7 @@ _PATHS = ("--storage", "--console", "--egress-ca", "--snapshot-dir")
     help="Run this command's --control-plane and --board nodes from their ESP32-S3 firmware images in "
     "Espressif's QEMU, instead of using the Linux build of the firmware.",
 )
+@click.option("--no-rebuild", is_flag=True, hidden=True)  # for the further clusters of a test run
 @click.option(
     "--restore",
     default="",
@@ -168,6 +169,7 @@ def up(
     partial: bool = False,
     outputs_on: bool = False,
     chip_heap: bool = False,
+    no_rebuild: bool = False,
 ) -> None:
     """Start a cluster in the background.
 
@@ -215,11 +217,11 @@ def up(
     control_plane_image = qemu.build(control_plane) if in_qemu else ""
     images = {kind: qemu.build(kind) for kind in dict.fromkeys(board) if emulated}
     for kind in () if emulated else dict.fromkeys(board):
-        boards.model(kind, fresh=True)
+        boards.model(kind, fresh=not no_rebuild)
     if chip_heap:
-        boards.model(control_plane, fresh=True)
+        boards.model(control_plane, fresh=not no_rebuild)
     elif control_plane and not in_qemu:
-        boards.program(fresh=True)
+        boards.program(fresh=not no_rebuild)
     with changing():
         if cluster.is_worker:
             raise UserError(

@@ -50,10 +50,7 @@ class TemporaryCluster(Temporary):
         return self
 
     async def add_worker(self, server: str, token: str, *options: str, name: str = WORKER) -> None:
-        """Adds a simulator node as a process that outlives the control plane's. Raises UserError.
-
-        Its name must start with WORKER.
-        """
+        """Adds a simulator node as a process that outlives the control plane's. Raises UserError."""
         self._environment["KUBE32_TOKEN"] = token
         await self._run("join", server, "--name", name, "--", *options)
         del self._environment["KUBE32_TOKEN"]

@@ -1,7 +1,8 @@
 """A temporary cluster, run by `kube32-sim up` with its own data directory, kubeconfig and port."""
 
-import asyncio
 import os
+import signal
+import subprocess
 import sys
 import tempfile
 from collections.abc import Sequence
@@ -12,27 +13,19 @@ from typing import Self
 
 from kube32.client.cluster import Target
 from kube32.conformance.runner import uninterrupted
-from kube32.conformance.simulator import SIMULATOR
+from kube32.conformance.simulator import FORKS, MODULE
 from kube32.console.errors import UserError
-from kube32.system import processes
+from kube32.system import files, processes
 from kube32.system.sockets import free_port, is_free
 
 _HOST = "127.0.0.1"
 _TRIES = 5
-# Waits for the end of its input, so that it also cleans up if this process is killed.
-_JANITOR = """
-import os, shutil, subprocess, sys
-_, folder, cluster, *simulator = sys.argv
-sys.stdin.readline()
-for name in sorted(os.listdir(folder), reverse=True):
-    if name == cluster or name.startswith(cluster + "-board"):
-        subprocess.run([*simulator, "rm", name])
-shutil.rmtree(folder, ignore_errors=True)
-"""
+# The options and settings of the clusters for which this process has already updated the firmware's build.
+_built: set[tuple[str, ...]] = set()
 
 
 class Temporary:
-    """An async context manager, which removes the cluster `name` and the workers whose names start with NAME-board.
+    """An async context manager, which removes the cluster `name` and all its workers.
 
     `purpose` is part of its folder's name. `options` are those of `kube32-sim up`.
     """
@@ -47,27 +40,37 @@ class Temporary:
         self.target = Target(self._folder / "kubeconfig", "", "")
         own = {"KUBE32_HOME": str(self._folder), "KUBECONFIG": str(self.target.kubeconfig)}
         self._environment = {**os.environ, **own}
-        self._janitor = await asyncio.create_subprocess_exec(
-            *(sys.executable, "-I", "-S", "-c", _JANITOR, str(self._folder), self._name, *SIMULATOR),
-            stdin=asyncio.subprocess.PIPE,
-            stdout=asyncio.subprocess.DEVNULL,
-            stderr=asyncio.subprocess.DEVNULL,
-            env=self._environment,
-            **processes.DETACHED,
-        )
+        # The janitor also cleans up if this process is killed, because its input then ends.
+        read_end, self._janitor_input = os.pipe()
+        try:
+            command = [f"{MODULE}.janitor", str(self._folder)]
+            self._janitor = await FORKS.start(command, self._environment, stdin=read_end)
+        except BaseException:
+            os.close(self._janitor_input)
+            files.remove_tree(self._folder)
+            raise
+        finally:
+            os.close(read_end)
         return self
 
     async def __aexit__(
         self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
     ) -> None:
-        await uninterrupted(self._janitor.communicate(b"\n"))
+        with suppress(OSError):  # the janitor was killed
+            os.write(self._janitor_input, b"\n")
+        os.close(self._janitor_input)
+        await uninterrupted(self._janitor.wait())
 
     async def start(self) -> None:
         """Returns when all nodes are Ready. Raises UserError."""
+        settings = [f"{name}={value}" for name, value in os.environ.items() if name.startswith("KUBE32_")]
+        build = (*self._options, *settings)
+        rebuild = ["--no-rebuild"] if build in _built else []
         for tries_left in reversed(range(_TRIES)):
             port = free_port(_HOST)
             try:
-                await self._run("up", self._name, "--listen", f"{_HOST}:{port}", *self._options)
+                await self._run("up", self._name, "--listen", f"{_HOST}:{port}", *rebuild, *self._options)
+                _built.add(build)
                 return
             except UserError:
                 # Another program may have taken the port since it was found free.
@@ -76,13 +79,8 @@ class Temporary:
                     raise
 
     async def _run(self, *arguments: str) -> None:
-        process = await asyncio.create_subprocess_exec(
-            *SIMULATOR,
-            *arguments,
-            stdin=asyncio.subprocess.DEVNULL,
-            stdout=asyncio.subprocess.PIPE,
-            stderr=asyncio.subprocess.STDOUT,
-            env=self._environment,
+        process = await FORKS.start(
+            [MODULE, *arguments], self._environment, output=subprocess.PIPE, orphan_signal=signal.SIGTERM
         )
         assert process.stdout is not None
         lines = []
@@ -94,8 +92,7 @@ class Temporary:
             await process.wait()
         finally:
             if process.returncode is None:
-                with suppress(ProcessLookupError):
-                    process.terminate()
+                processes.signal_child(process, signal.SIGTERM)
                 await process.wait()
         if process.returncode:
             cause = (

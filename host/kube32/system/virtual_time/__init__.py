@@ -3,10 +3,10 @@
 A thread that runs a pod must come from `start_thread`, and wait only for an event from `new_event`.
 """
 
-import os
 import threading
 import time
 from collections.abc import Callable
+from functools import cache
 from typing import TYPE_CHECKING, Protocol
 
 if TYPE_CHECKING:
@@ -42,10 +42,9 @@ def start_thread(target: Callable[[], None], name: str, pod: str = "") -> None:
         threading.Thread(target=target, name=name, daemon=True).start()
 
 
+@cache
 def prepare() -> None:
     """Makes the functions of `time` follow `current`. Call it first, because modules keep references to them."""
-    if not os.environ.get(VARIABLE):
-        return
     monotonic, monotonic_ns, unix, unix_ns = time.monotonic, time.monotonic_ns, time.time, time.time_ns
     time.monotonic = lambda: current.now_ms / 1000 if current else monotonic()
     time.monotonic_ns = lambda: current.now_ms * 1_000_000 if current else monotonic_ns()
