@@ -67,7 +67,8 @@ def test_a_c_project_compiles_into_a_unit_test(tmp_path):
     app = tmp_path / "app"
     new_project(app, "c", "screen")
     (app / "tests").mkdir()
-    (app / "build").mkdir()
+    shutil.rmtree(app / "runtime")
+    subprocess.run([BIN / "kube32-cli", "build", app], check=True, capture_output=True)
     (app / "tests/unit.c").write_text(
         '#include "../main.c"\nint main(void) { handle((Kube32Key){.code = K32_KEY_LEFT}); return x; }'
     )
