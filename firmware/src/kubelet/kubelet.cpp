@@ -112,18 +112,19 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
           departure_(loop, api, registry_, options_.name), has_changed_(loop),
           states_(loop, options_.folder + std::string(state_folder), has_changed_),
           reporter_(node_, options_, registry_, departure_, states_, has_changed_), tasks_(loop),
-          publishers_(loop,
-                      {[this](std::string space, std::string uid, std::string topic, std::string payload,
-                              std::string local) {
-                           return send_event(std::move(space), std::move(uid), std::move(topic),
-                                             std::move(payload), std::move(local));
-                       },
-                       [this](const std::string &space, const std::string &topic, const std::string &payload,
-                              std::string_view only) { return deliver_locally(space, topic, payload, only); },
-                       [this](std::string_view topic) {
-                           return topic.starts_with(mqtt::contract::pod_prefix) &&
-                                  (services_.table().lacks_broker() || !lease_is_fresh());
-                       }}) {
+          publishers_(loop, {[this](std::string space, std::string uid, std::string topic,
+                                    std::string payload, std::string local) {
+                                 return send_event(std::move(space), std::move(uid), std::move(topic),
+                                                   std::move(payload), std::move(local));
+                             },
+                             [this](const std::string &space, const std::string &topic,
+                                    const std::string &payload, std::string_view only, bool is_repeat) {
+                                 return deliver_locally(space, topic, payload, only, is_repeat);
+                             },
+                             [this](std::string_view topic) {
+                                 return topic.starts_with(mqtt::contract::pod_prefix) &&
+                                        (services_.table().lacks_broker() || !lease_is_fresh());
+                             }}) {
         node_.hardware = options_.hardware;
         node_.stack = &stack_;
         node_.roster = &roster_;
@@ -262,6 +263,12 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
         const PodPtr pod = registry_.find(space, name);
         return pod != nullptr && pod->run() != nullptr ? pod->run()->serial() : 0;
     }
+    int32_t report_serial(const client::Object &watcher, std::string_view device) override {
+        return registry_.report_serial(watcher, device);
+    }
+    void announce_report(const client::Object &driver, KeptReport::News news) override {
+        registry_.announce_report(driver, news);
+    }
     SavedStates *saved_states() override { return &states_; }
     std::string unsavable() { return endpoints_.unsavable(); }
 
@@ -287,7 +294,7 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
     async::Task<void> send_event(std::string space, std::string uid, std::string topic, std::string payload,
                                  std::string local);
     std::string deliver_locally(const std::string &space, const std::string &topic,
-                                const std::string &payload, std::string_view only);
+                                const std::string &payload, std::string_view only, bool is_repeat);
     async::Task<void> collect_states();
     void on_firmware_change();
     bool start_native_code();
@@ -338,7 +345,8 @@ int32_t Kubelet::State::subscribers(std::string_view space, std::string_view top
 }
 
 std::string Kubelet::State::deliver_locally(const std::string &space, const std::string &topic,
-                                            const std::string &payload, std::string_view only) {
+                                            const std::string &payload, std::string_view only,
+                                            bool is_repeat) {
     if (topic.starts_with(mqtt::contract::pod_prefix)) {
         return {};
     }
@@ -349,7 +357,7 @@ std::string Kubelet::State::deliver_locally(const std::string &space, const std:
         pod->stir();
         if (pod->space() == space && !pod->is_away && pod->is_subscribed(topic) &&
             (only == all_pods || contains(only, "," + pod->name() + ","))) {
-            pod->deliver({topic, payload});
+            pod->deliver({topic, payload, is_repeat});
             served.append(pod->name()).append(",");
         }
     }

@@ -51,7 +51,7 @@ Publisher::Publisher(Publishers &node, std::string space, std::string uid)
     idle_.set();
 }
 
-int32_t Publisher::publish(std::string_view topic, Bytes payload) {
+int32_t Publisher::publish(std::string_view topic, Bytes payload, bool is_repeat) {
     if (topic.empty() || topic == "." || topic == ".." || topic.size() > limits::pod_topic_bytes) {
         return abi::K32_ERR_INVAL;
     }
@@ -71,8 +71,8 @@ int32_t Publisher::publish(std::string_view topic, Bytes payload) {
     if (must_drop) {
         events_.erase(std::next(events_.begin()));
     }
-    Event event{std::string(topic), std::string(as_text(payload)), shape, uint32_t(now_ms),
-                shape == 0 || shape != last_shape_};
+    Event event{std::string(topic), std::string(as_text(payload)),      shape,
+                uint32_t(now_ms),   shape == 0 || shape != last_shape_, is_repeat};
     last_shape_ = shape;
     while (collapses && can_collapse(shape)) {
         event.is_urgent = event.is_urgent || events_.back().is_urgent;
@@ -137,7 +137,8 @@ void Publisher::route() {
             only = earlier->topic == event->topic ? earlier->local : only;
         }
         if (!only.empty()) {
-            event->local = node_.routes_.deliver(space_, event->topic, event->payload, only);
+            event->local =
+                node_.routes_.deliver(space_, event->topic, event->payload, only, event->is_repeat);
         }
     }
 }

@@ -32,7 +32,7 @@ struct EventRoutes {
     // Delivers it to the node's subscribers that `only` lists, and returns their list. Returns nothing if the
     // control plane delivers to them.
     std::function<std::string(const std::string &space, const std::string &topic, const std::string &payload,
-                              std::string_view only)>
+                              std::string_view only, bool is_repeat)>
         deliver = {};
     // Whether an event on this topic has nowhere to go.
     std::function<bool(std::string_view topic)> refuses = {};
@@ -49,8 +49,8 @@ class Publisher final : public async::Waiter, public std::enable_shared_from_thi
     // The pod came back from a migration under another uid.
     void become(const std::string &uid) { uid_ = uid; }
 
-    // Takes an event: 0, or an error of the pod ABI.
-    int32_t publish(std::string_view topic, Bytes payload);
+    // Takes an event: 0, or an error of the pod ABI. `is_repeat` marks a kept report that has not changed.
+    int32_t publish(std::string_view topic, Bytes payload, bool is_repeat = false);
     // What is published from now on waits for `release`: the pod may be somebody else's.
     void hold() { is_held_ = true; }
     void release();
@@ -65,6 +65,7 @@ class Publisher final : public async::Waiter, public std::enable_shared_from_thi
         uint32_t shape; // of a Device's report; else 0
         uint32_t published_ms;
         bool is_urgent; // it is not just a further reading
+        bool is_repeat;
         bool is_routed = false;
         std::string local = {}; // the result of `deliver`
     };

@@ -4,6 +4,7 @@
 #include "pod.hpp"
 
 #include "kube32/generated/messages.hpp"
+#include "kube32/generated/names.hpp"
 
 #include <algorithm>
 #include <map>
@@ -84,11 +85,39 @@ class Registry {
             }
         }
     }
+    // These two are as in `Surroundings`.
+    int32_t report_serial(const client::Object &watcher, std::string_view device) const {
+        const std::string space = watcher.namespace_();
+        const PodPtr driver = find(space, std::string(device).append(driver_suffix));
+        const Run *run = driver != nullptr ? driver->run() : nullptr;
+        const int32_t serial = run != nullptr ? run->serial_of_report() : 0;
+        const PodPtr pod = serial != 0 ? find(space, watcher.name()) : nullptr;
+        return pod != nullptr && pod->is_subscribed(topic_of(device)) ? serial : 0;
+    }
+    void announce_report(const client::Object &driver, KeptReport::News news) const {
+        const std::string space = driver.namespace_();
+        std::string device = driver.name();
+        device.resize(device.size() - driver_suffix.size());
+        const std::string topic = topic_of(device);
+        for (const auto &[key, pod] : pods_) {
+            for (const auto &container : pod->containers()) {
+                Run *run = container->run();
+                if (run != nullptr && run->watches_reports() && key.first == space &&
+                    pod->is_subscribed(topic)) {
+                    run->hear_of_report(topic, news);
+                }
+            }
+        }
+    }
 
     bool is_listed = false;   // the control plane has listed the node's pods
     bool has_resumed = false; // pods were started before that
 
   private:
+    static std::string topic_of(std::string_view device) {
+        return std::string(names::device_topic_prefix).append(device);
+    }
+
     std::map<Key, PodPtr> pods_;
 };
 

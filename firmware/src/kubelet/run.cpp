@@ -144,7 +144,12 @@ int32_t Run::publish(std::string_view topic, Bytes payload) {
     if (platform::VirtualTime *time = platform::virtual_time()) {
         time->note_event(publisher_->space(), topic, payload);
     }
-    const int32_t error = publisher_->publish(topic, payload);
+    const bool is_repeat =
+        settings_.is_built_in_driver && report_.note_event(as_text(payload), running_ == "k32_tick");
+    const int32_t error = publisher_->publish(topic, payload, is_repeat);
+    if (error != 0) {
+        report_.forget_event();
+    }
     return error != 0 ? error : node_.subscribers(publisher_->space(), topic);
 }
 
@@ -223,6 +228,7 @@ void Run::enter_freeze() {
         sealed_.reset();
         passed_on_ = 0;
         refuse_waiting(Refused::frozen);
+        drop_report();
     }
     rest_.set();
 }
@@ -389,6 +395,9 @@ void Run::refuse_waiting(Refused why) {
 }
 
 bool Run::deliver(Event event) {
+    if (event.is_repeat && watches_reports_ && running_.empty() && ticks_.is_idle(loop_.now_ms())) {
+        return true;
+    }
     const size_t most = is_frozen() || is_closing() ? limits::pod_held_events : limits::pod_event_queue;
     if (ended_ || stopping_ || !takes_events() || events_.size() >= most ||
         !memory::has_room(memory::Work::queues, event.payload.size())) {
@@ -410,6 +419,7 @@ bool Run::announce_stop() {
 void Run::stop() {
     announce_stop();
     stopping_ = true;
+    drop_report();
     refuse_waiting(Refused::not_delivered);
     stir_.set();
 }
@@ -486,6 +496,7 @@ async::Task<Run::Progress> Run::finish(Progress progress) {
     if (platform::VirtualTime *time = platform::virtual_time(); time != nullptr && !time->admits_call()) {
         time->fail(platform::VirtualTime::Fault::calls, (*settings_.object)->name());
     }
+    StallTimer stall(*this);
     while (true) {
         const uint64_t here = now_us() - slice_began_us_;
         used_us_ += here;
@@ -493,6 +504,7 @@ async::Task<Run::Progress> Run::finish(Progress progress) {
         if (progress != Progress::waits) {
             co_return progress;
         }
+        watch_for_stall(stall);
         Wish wish = pod_->wish();
         // A sleep counts against the budget, or a handler that sleeps in a loop would never end. So does any
         // wait of one that keeps repeating a failed HTTP call.
@@ -546,6 +558,9 @@ async::Task<void> Run::serve_one(std::optional<Exit> &exit) {
         if (again != 0) {
             ticks_.start(loop_.now_ms() + again, again);
         }
+        if (progress == Progress::done && has_hint_ && report_.needs_response()) {
+            progress = co_await request_report();
+        }
     } else {
         served_ = requests_.front();
         requests_.pop_front();
@@ -556,6 +571,9 @@ async::Task<void> Run::serve_one(std::optional<Exit> &exit) {
         }
         events_turn_ = true;
         running_ = "k32_handle";
+        if (served_->method != "GET") {
+            report_.note_change();
+        }
         progress = pod_->handle(served_->request(), *served_);
         progress = co_await finish(progress);
         if (!has_hint_ || served_->request().method != "GET") {
@@ -571,6 +589,7 @@ async::Task<void> Run::serve_one(std::optional<Exit> &exit) {
         served_.reset();
     }
     running_ = {};
+    settle_report(next);
     if (progress == Progress::ended || progress == Progress::failed) {
         exit = exit_of(progress);
     }
@@ -629,6 +648,7 @@ Exit Run::end(std::optional<Exit> &exit) {
             has_lost_memory_ ? exit_of(Progress::failed) : Exit{std::string(text::reasons::completed.text)};
     }
     ended_ = true;
+    drop_report();
     release_outputs();
     running_ = {};
     refuse_waiting(Refused::not_delivered);

@@ -13,6 +13,7 @@
 #pragma once
 
 #include "call.hpp"
+#include "kept_report.hpp"
 #include "log.hpp"
 #include "open_call.hpp"
 #include "packed_variables.hpp"
@@ -45,6 +46,7 @@ struct Obstacle;
 struct Event {
     std::string topic;
     std::string payload;
+    bool is_repeat = false; // a kept report that has not changed
 };
 
 // How a run ended, as `state.terminated` shows it.
@@ -76,6 +78,12 @@ class Surroundings {
     virtual wasm::ChannelHub &channels() = 0;
     // As k32_pod_serial.
     virtual int32_t pod_serial(const std::string &, const std::string &) { return 0; }
+    // The serial of a Device's kept report, or 0 if the pod `watcher` is not subscribed to that Device.
+    virtual int32_t report_serial(const client::Object & /*watcher*/, std::string_view /*device*/) {
+        return 0;
+    }
+    // Tells the subscribers of a driver's Device that its report has changed, or is no longer kept.
+    virtual void announce_report(const client::Object & /*driver*/, KeptReport::News) {}
     virtual SavedStates *saved_states() { return nullptr; }
 };
 
@@ -92,6 +100,7 @@ class Run final : public wasm::PodServices, public wasm::Carried {
         bool restored = false;
         bool is_guarded = false;    // the pod may be started elsewhere when its node is out of reach
         bool holds_outputs = false; // its pins keep driving after it has ended
+        bool is_built_in_driver = false;
         const std::shared_ptr<const client::Object> *object = nullptr; // the pod's newest, kept by its worker
         wasm::Stack *stack = nullptr;
         hardware::Board *board = nullptr;
@@ -158,6 +167,11 @@ class Run final : public wasm::PodServices, public wasm::Carried {
     void wake();
     // What k32_pod_serial returns for this pod.
     int32_t serial() const { return check() == Refused::no && running_.empty() ? serial_ : 0; }
+    // What it returns for this driver's Device.
+    int32_t serial_of_report() const { return report_.serial(); }
+    bool watches_reports() const { return watches_reports_; }
+    // Gives a watcher a call for the change of a report, unless an event of that topic is waiting.
+    void hear_of_report(const std::string &topic, KeptReport::News news);
 
     // --- freezing ---
     bool is_frozen() const { return frozen_at_.has_value(); }
@@ -279,6 +293,11 @@ class Run final : public wasm::PodServices, public wasm::Carried {
         void wake() override { run.wake(); }
         Run &run;
     };
+    struct StallTimer final : async::Loop::Timer {
+        explicit StallTimer(Run &of) : run(of) {}
+        void wake() override { run.drop_report(); }
+        Run &run;
+    };
 
     std::list<Event>::const_iterator event_at(size_t place) const {
         return std::next(events_.begin(), ptrdiff_t(place));
@@ -303,6 +322,11 @@ class Run final : public wasm::PodServices, public wasm::Carried {
     void catch_up_inputs();
     void begin_call(Next next);
     void advance_serial();
+    async::Task<Progress> request_report();
+    void watch_for_stall(StallTimer &timer);
+    void settle_report(Next call);
+    void drop_report();
+    int32_t report_serial(std::string_view device);
     void hold(Holder holder);
     void enter_freeze();
     void leave_freeze();
@@ -353,8 +377,10 @@ class Run final : public wasm::PodServices, public wasm::Carried {
     bool has_idled_ = false; // it has called k32_idle_until at least once
     bool has_hint_ = false;  // it has done so in the present or last call
     bool are_inputs_settled_ = true;
-    bool is_resting_ = false; // it is idle, and has read each change of its debounced inputs
+    bool is_resting_ = false;      // it is idle, and has read each change of its debounced inputs
+    bool watches_reports_ = false; // it has passed a Device to k32_pod_serial
     int32_t serial_ = 0;
+    KeptReport report_;
     Ticks ticks_;
     Listener on_input_{*this}, on_clock_{*this}, on_claim_{*this};
     uint64_t awaited_since_ms_ = 0; // a freeze or a stop waits for the socket's requests accepted since then

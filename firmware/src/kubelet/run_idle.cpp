@@ -3,6 +3,8 @@
 
 #include "sockets/table.hpp"
 
+#include "kube32/formats/strings.hpp"
+#include "kube32/generated/names.hpp"
 #include "kube32/hardware/signal_calls.hpp"
 #include "kube32/platform/virtual_time.hpp"
 
@@ -32,6 +34,9 @@ void Run::idle_until(uint32_t pod_ms) {
 }
 
 int32_t Run::pod_serial(std::string_view name) {
+    if (consume(name, names::device_route_prefix)) {
+        return report_serial(name);
+    }
     return node_.pod_serial(publisher_->space(), std::string(name));
 }
 

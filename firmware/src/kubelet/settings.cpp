@@ -83,6 +83,8 @@ Run::Settings settings_of(const client::Object &pod, JsonView container, Obstacl
     const std::string tick = pod.annotation(names::ann_tick_interval);
     settings.tick_ms = uint32_t(std::clamp<uint64_t>(duration_ms(tick).value_or(limits::pod_tick_default_ms),
                                                      limits::pod_tick_min_ms, UINT32_MAX));
+    settings.is_built_in_driver =
+        container["image"].text().starts_with(names::image_driver) && pod.name().ends_with(driver_suffix);
     const std::string budget = pod.annotation(names::ann_execution_budget);
     if (budget == "off" || budget == "0") {
         settings.budget_ms = 0;

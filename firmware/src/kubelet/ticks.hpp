@@ -22,6 +22,7 @@ class Ticks {
         is_woken_ = true;
     }
     bool is_woken() const { return is_woken_; }
+    bool is_idle(uint64_t now_ms) const { return !is_woken_ && now_ms < idle_until_ms_; }
     uint64_t due_ms() const { return is_woken_ ? next_ms_ : first_from(idle_until_ms_); }
 
     // A request or an event ends the idleness, but its handler may begin another.

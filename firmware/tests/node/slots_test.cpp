@@ -62,7 +62,7 @@ TEST_CASE("waiting readings collapse into the newest, and presses and other even
         co_await responds.wait();
     };
     const auto deliver = [&](const std::string &, const std::string &, const std::string &payload,
-                             std::string_view) {
+                             std::string_view, bool) {
         delivered.push_back(payload);
         return std::string(",");
     };
