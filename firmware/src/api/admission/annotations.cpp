@@ -54,7 +54,8 @@ bool next_topic(std::string_view &list, std::string_view &topic) {
     return !topic.empty();
 }
 
-void check_topics(const Cursor &field) {
+// Rules hear all their Devices, whose number their module limits.
+void check_topics(const Cursor &field, bool is_for_rules) {
     // Only the first topics are compared with each other, which bounds time and memory.
     constexpr size_t compared = 128;
     Value seen;
@@ -65,7 +66,7 @@ void check_topics(const Cursor &field) {
         }
         longest = std::max(longest, topic.size());
     }
-    if (const size_t limit = limits::pod_topics; count > limit) {
+    if (const size_t limit = limits::pod_topics; count > limit && !is_for_rules) {
         field.invalid(say(validation::topics_many, count, limit));
     } else if (const size_t most_bytes = abi::topic_bytes; longest > most_bytes) {
         field.invalid(say(validation::topic_form, most_bytes));
@@ -88,7 +89,7 @@ void check_annotations(const Cursor &annotations) {
     annotations.entry(names::ann_placement).check_one_of(admission::placements);
     annotations.entry(names::ann_empty_dir).check_one_of(admission::empty_dir_policies);
     annotations.entry(names::ann_hold_outputs).check_one_of("true false");
-    check_topics(annotations.entry(names::ann_topics));
+    check_topics(annotations.entry(names::ann_topics), annotations.entry(names::ann_rules_program).exists());
     for (const Member &renamed : Value::wrap(admission::renamed_annotations)) {
         if (const Cursor old = annotations.entry(renamed.key()); old.exists()) {
             old.forbidden(say(validation::annotation_renamed, renamed.str()));

@@ -64,6 +64,9 @@ Failure HealthChecks::reconcile(std::string_view key) {
     const int64_t quiet_ms = (*entry)["quiet_since"].integer() + devices::report_quiet_ms;
     const int64_t due_ms = (*entry)["due"].integer();
     const bool trusts_events = (*entry)["reliable"] && !(*entry)["doubted"] && (*entry)["health"];
+    if (trusts_events && !(*entry)["unconfirmed"]) {
+        return {};
+    }
     if (const int64_t left_ms = (trusts_events ? due_ms : std::min(due_ms, quiet_ms)) - now_ms; left_ms > 0) {
         add_after(key, uint64_t(left_ms));
         return {};
@@ -72,6 +75,7 @@ Failure HealthChecks::reconcile(std::string_view key) {
     if (device.is("status.phase", "Running")) { // else `follow` is called again when it is
         entry->update(make_json("{busy:true,last:$,due:$}", now_ms, now_ms + devices::report_check_ms));
         entry->erase("doubted");
+        entry->erase("unconfirmed");
         cluster.tasks.spawn(check(std::move(device), cat((*entry)["run"])));
     }
     return {};
@@ -90,6 +94,7 @@ void HealthChecks::heard(std::string_view key, std::string_view payload) {
     }
     if (!entry->is("seen", outcome_of(report))) {
         entry->set("seen", outcome_of(report));
+        entry->set("unconfirmed", true);
         entry->set("due", (*entry)["last"].integer() + devices::report_recheck_ms);
         add(key);
     }
@@ -130,6 +135,9 @@ void HealthChecks::record(const std::string &key, const Value &report) {
     entry->erase("busy");
     entry->set("quiet_since", int64_t(cluster.loop.now_ms()));
     add(key);
+    if (!report || ((*entry)["seen"] && !entry->is("seen", outcome_of(report)))) {
+        entry->set("unconfirmed", true);
+    }
     if (!report) {
         entry->set("due", int64_t(cluster.loop.now_ms()) + devices::report_quiet_ms);
         return;

@@ -46,6 +46,7 @@ class HealthChecks final : public Controller, public api::DeviceListener {
     Controller &devices_;
     // By key: the container's run, the last outcome seen, the times of the last and next check, the result.
     // "reliable": a built-in driver publishes each change, and on this node no event gets lost unnoticed.
+    // It is checked only while "unconfirmed": no check has agreed with its last event.
     Value known_;
     LossListener on_loss_{*this};
     std::vector<std::shared_ptr<NodeQueue>> queues_;
