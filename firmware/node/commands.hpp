@@ -50,6 +50,7 @@ class Commands {
     bool is_wrong_cluster() const { return reason_ == names::console_wrong_cluster; }
     // It also begins the test that the settings call for.
     void note_hardware(hardware::Board *board);
+    const hardware::Board *hardware() const { return hardware_; }
     // Whether the node is to start anew.
     bool is_restart_wanted() const { return restarts_; }
     void want_restart() {

@@ -11,6 +11,14 @@
 
 namespace kube32::node {
 
+namespace {
+
+bool has_screen(const hardware::Board *board) {
+    return board::has_display && board != nullptr && board->layout().display.chip != hardware::Chip::none;
+}
+
+} // namespace
+
 const hardware::Layout &stored_layout(Machine &machine) {
     static constexpr hardware::Layout unknown;
     std::string name = machine.setting("board");
@@ -39,6 +47,10 @@ hardware::NodeStatus node_status(Machine &machine, const Commands &commands) {
         const bool is_heard =
             time_between(kubelet->renewed_ms(), platform::boot_ms()) < 1000 * limits::node_lease_duration_s;
         status.problem = is_heard ? "" : text::hardware::unreachable.text;
+    }
+    // A status LED asks every second, and it shows only whether there is a problem.
+    if (!has_screen(commands.hardware())) {
+        return status;
     }
     if (const Network *network = machine.network()) {
         status.network = network->ssid() + " " + machine.address({});

@@ -20,6 +20,7 @@
 #include "kube32/hardware/board.hpp"
 #include "kube32/net/mdns.hpp"
 #include "kube32/net/serial_link.hpp"
+#include "kube32/platform/steady_cluster.hpp"
 #include "kube32/platform/system.hpp"
 
 #include <algorithm>
@@ -129,7 +130,7 @@ async::Task<void> wait_until_over(async::Loop &loop, const kubelet::Kubelet &kub
     loop.listen(interrupts::stop, stop);
     while (!is_over(machine, commands)) {
         machine.heard(kubelet.renewed_ms());
-        co_await async::wait_for(loop, stop.is_wanted, loop.until_beat(link_report_ms));
+        co_await async::wait_for(loop, stop.is_wanted, loop.until_beat(platform::stretched(link_report_ms)));
         stop.is_wanted.clear();
         loop.listen(interrupts::stop, stop);
     }

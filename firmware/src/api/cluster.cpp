@@ -9,6 +9,8 @@
 #include "kube32/api/verbs/patch.hpp"
 #include "kube32/api/verbs/writes.hpp"
 #include "kube32/async/wait_for.hpp"
+#include "kube32/generated/limits.hpp"
+#include "kube32/platform/steady_cluster.hpp"
 
 namespace kube32::api {
 
@@ -19,17 +21,26 @@ constexpr uint32_t idle_poll_ms = 1000; // files are written without a change of
 constexpr uint32_t memory_poll_ms = 100;
 constexpr size_t controller_pass_bytes = 8192;
 
+// A controller's write is due within a second of its change. A heartbeat waits for minutes, so the slow poll
+// finds it.
 async::Task<void> flush_delayed_writes(Cluster &cluster, async::Signal &has_changed) {
+    async::Loop &loop = cluster.loop;
+    uint64_t busy_until_ms = 0;
     while (true) {
-        const bool is_idle = !has_changed.is_set() && cluster.journal->pending_keys() == 0;
-        if (is_idle) {
-            co_await async::wait_for(cluster.loop, has_changed, cluster.loop.until_beat(idle_poll_ms));
+        if (busy_until_ms == 0) {
+            co_await async::wait_for(loop, has_changed, loop.until_beat(platform::stretched(idle_poll_ms)));
         }
-        if (!is_idle || has_changed.is_set()) {
-            co_await cluster.loop.sleep(flush_poll_ms);
+        if (has_changed.is_set()) {
+            has_changed.clear();
+            busy_until_ms = loop.now_ms() + limits::journal_controller_flush_ms;
         }
-        has_changed.clear();
+        if (busy_until_ms != 0) {
+            co_await loop.sleep(flush_poll_ms);
+        }
         co_await flash_ready(cluster);
+        if (loop.now_ms() >= busy_until_ms || cluster.journal->pending_keys() == 0) {
+            busy_until_ms = 0;
+        }
         // The journal remembers a failure: it refuses further writes, and /readyz reports it.
         (void)cluster.journal->flush_due();
     }
@@ -89,8 +100,10 @@ Objects::~Objects() = default;
 void Component::changed(Kind, const Value &, const Value &) {}
 
 void Cluster::State::changed(const Change &change) {
-    has_changed.set();
     const Resource *resource = api::resource_of_key(change.entry->key);
+    if (resource == nullptr || resource->id != Kind::Lease) { // the journal does not store Leases
+        has_changed.set();
+    }
     const Value old = value_of(change.old);
     const Value now = change.type == Change::Type::deleted ? Value() : value_of(change.entry);
     // By index, because a component may subscribe or unsubscribe meanwhile.

@@ -10,6 +10,7 @@
 
 #include "kube32/generated/limits.hpp"
 #include "kube32/platform/files.hpp"
+#include "kube32/platform/steady_cluster.hpp"
 
 #include <algorithm>
 #include <array>
@@ -162,7 +163,8 @@ async::Task<void> Watch::follow() {
         std::string line;
         while (true) {
             const bool must_relist = !unread_.empty() && !version_.empty();
-            const uint64_t wait_ms = must_relist ? time_between(loop_.now_ms(), relist_at_ms_) : silence_ms;
+            const uint64_t wait_ms = must_relist ? time_between(loop_.now_ms(), relist_at_ms_)
+                                                 : platform::tolerated_silence(silence_ms);
             const auto came = co_await async::within(loop_, wait_ms, next_line(**response, filter, line));
             if (!came) {
                 co_return;

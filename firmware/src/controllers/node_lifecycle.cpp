@@ -8,6 +8,7 @@
 #include "kube32/generated/events.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/names.hpp"
+#include "kube32/platform/steady_cluster.hpp"
 
 #include <algorithm>
 
@@ -53,13 +54,17 @@ class NodeLifecycle final : public PlacementController {
         watch(Kind::Node);
         registered_ = Value(); // those were there before
         watch(Kind::Lease);
-        add(tick_key);
+        if (!platform::is_cluster_steady) {
+            add(tick_key);
+        }
     }
 
   private:
     static constexpr std::string_view tick_key = "/";
     static constexpr uint32_t tick_ms = 1000;
     static constexpr int64_t stall_ms = 3000;
+
+    static uint64_t lost_ms() { return platform::tolerated_silence(limits::node_lost_ms); }
 
     void changed(Kind kind, const Value &old, const Value &now) override {
         const std::string_view name = name_of(now ? now : old);
@@ -84,7 +89,7 @@ class NodeLifecycle final : public PlacementController {
 
     void hear(std::string_view name) {
         heard_.set(name, now_ms());
-        add_after(name, limits::node_lost_ms);
+        add_after(name, lost_ms());
     }
 
     // While the control plane stood still or could not write, no node could renew its Lease.
@@ -113,7 +118,7 @@ class NodeLifecycle final : public PlacementController {
         if (became_unready) {
             cluster.event(node, names::event_component_node_lifecycle, events::NodeNotReady, name);
         }
-        if (!waits_until(name, heard_[name].integer() + int64_t(limits::node_lost_ms)) && !is_lost(node)) {
+        if (!waits_until(name, heard_[name].integer() + int64_t(lost_ms())) && !is_lost(node)) {
             return set_unknown(node);
         }
         const Value taints = wanted_taints(node);

@@ -6,6 +6,7 @@
 #include "kube32/generated/messages_hardware.hpp"
 #include "kube32/hardware/simulation.hpp"
 #include "kube32/platform/files.hpp"
+#include "kube32/platform/steady_cluster.hpp"
 
 #include <algorithm>
 
@@ -18,14 +19,17 @@ constexpr uint32_t internal_bus_hz = 400000, status_led_ms = 1000;
 async::Task<void> show_status_led(Drivers &drivers) {
     co_await drivers.loop.turn_of_others(); // this may start while the kubelet is being destroyed
     while (true) {
+        bool is_ready = false;
         if (memory::has_room(memory::Work::keeps, 0)) {
-            const uint32_t color = drivers.led.status_color(drivers.status().problem.empty());
+            is_ready = drivers.status().problem.empty();
+            const uint32_t color = drivers.led.status_color(is_ready);
             if (color != drivers.led.color()) {
                 co_await drivers.led.set(color);
                 drivers.note_change();
             }
         }
-        co_await drivers.loop.sleep(status_led_ms);
+        const uint32_t period_ms = is_ready ? platform::stretched(status_led_ms) : status_led_ms;
+        co_await drivers.loop.sleep(drivers.loop.until_beat(period_ms));
     }
 }
 

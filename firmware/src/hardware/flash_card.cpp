@@ -70,7 +70,7 @@ int32_t FlashCard::mount() {
 
 async::Task<void> FlashCard::publish_drafts() {
     while (true) {
-        co_await loop_.sleep(draft_poll_ms);
+        co_await loop_.sleep(loop_.until_beat(draft_poll_ms));
         volume_->age_drafts(loop_.now_ms() < delayed_until_ms_ ? 1 : draft_age_step, draft_age_limit);
     }
 }

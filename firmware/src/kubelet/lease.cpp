@@ -9,6 +9,7 @@
 #include "kube32/generated/messages_backup.hpp"
 #include "kube32/generated/names.hpp"
 #include "kube32/json/text.hpp"
+#include "kube32/platform/steady_cluster.hpp"
 #include "kube32/platform/system.hpp"
 
 #include <algorithm>
@@ -23,8 +24,12 @@ constexpr uint64_t overdue_ms = (limits::node_fence_ms + limits::node_lost_ms) /
 
 } // namespace
 
+uint64_t Lease::renewed_ms() const {
+    return platform::is_cluster_steady && renewed_ms_ != 0 ? platform::boot_ms() : renewed_ms_;
+}
+
 uint64_t Lease::age_ms() const {
-    return platform::boot_ms() - renewed_ms_;
+    return platform::boot_ms() - renewed_ms();
 }
 
 bool Lease::is_fresh() const {
@@ -88,7 +93,8 @@ async::Task<bool> Lease::renew() {
         co_return false;
     }
     const uint64_t gap_ms = renewed_ms_ == 0 ? 0 : sent_ms - renewed_ms_;
-    if (gap_ms >= limits::node_fence_ms) { // the node stood still: its pods may be elsewhere by now
+    if (gap_ms >= platform::tolerated_silence(limits::node_fence_ms)) {
+        // The node stood still, so its pods may be elsewhere by now.
         listener_.stale(gap_ms >= overdue_ms);
     }
     renewed_ms_ = sent_ms;
@@ -113,7 +119,7 @@ async::Task<void> Lease::keep() {
         }
         was_renewed = is_renewed;
         // The period includes the wait for the response, so slow responses do not make the Lease stale.
-        const uint64_t period_ms = limits::node_lease_renew_ms;
+        const uint64_t period_ms = platform::stretched(limits::node_lease_renew_ms);
         co_await loop_.sleep(is_renewed ? uint32_t(period_ms - std::min(age_ms(), period_ms))
                                         : renewal_retry_ms);
     }
@@ -121,7 +127,7 @@ async::Task<void> Lease::keep() {
 
 async::Task<void> Lease::watch() {
     co_await first.wait();
-    while (true) {
+    while (!platform::is_cluster_steady) {
         const uint64_t left_ms = limits::node_fence_ms - std::min(age_ms(), limits::node_fence_ms);
         co_await loop_.sleep(uint32_t(std::max(left_ms, lease_look_ms)));
         if (!is_fresh()) {

@@ -28,7 +28,8 @@ class Lease {
     // Whether the node cannot have been declared lost.
     bool is_fresh() const;
     // When it was renewed last, by the clock that goes on while the machine sleeps; 0: never.
-    uint64_t renewed_ms() const { return renewed_ms_; }
+    // In a steady cluster, the first renewal never ages.
+    uint64_t renewed_ms() const;
     // Why the last renewal failed, once the Lease is no longer fresh; otherwise empty.
     std::string_view problem() const { return is_fresh() ? std::string_view() : cause_; }
     // Renews it for ever.

@@ -10,6 +10,7 @@
 #include "kube32/generated/messages_backup.hpp"
 #include "kube32/generated/names.hpp"
 #include "kube32/hardware/board.hpp"
+#include "kube32/platform/steady_cluster.hpp"
 
 namespace kube32::kubelet {
 
@@ -17,6 +18,14 @@ namespace {
 
 constexpr uint32_t status_poll_ms = 500;
 constexpr uint32_t status_retry_ms = 1000;
+
+// After a change, a steady cluster also gets some reports at the usual period. They find the modules and the
+// I2C parts of new pods. Only a report finds the end of a heap shortage.
+uint32_t status_period_ms(uint64_t unchanged_ms) {
+    const bool is_settled = platform::is_cluster_steady && unchanged_ms >= 3 * limits::node_status_ms &&
+                            memory::has_free(memory::Work::queues, 0);
+    return is_settled ? platform::stretched(limits::node_status_ms) : limits::node_status_ms;
+}
 
 } // namespace
 
@@ -160,7 +169,8 @@ async::Task<void> NodeReporter::keep(net::Server &server) {
         if (reported) {
             states_.is_reported |= !has_changed_.is_set();
             tell_news();
-            co_await async::within(node_.loop, limits::node_status_ms, changed(server, was_full, had_card));
+            const uint32_t period_ms = status_period_ms(node_.loop.now_ms() - reported_.time_ms);
+            co_await async::within(node_.loop, period_ms, changed(server, was_full, had_card));
         } else {
             co_await node_.loop.sleep(status_retry_ms);
         }

@@ -28,6 +28,7 @@ class Registry {
     }
     std::vector<PodPtr> all() const {
         std::vector<PodPtr> found;
+        found.reserve(pods_.size());
         for (const auto &[key, pod] : pods_) {
             found.push_back(pod);
         }

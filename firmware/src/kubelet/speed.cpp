@@ -4,6 +4,7 @@
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/speed.hpp"
+#include "kube32/platform/steady_cluster.hpp"
 #include "kube32/platform/system.hpp"
 #include "kube32/wasm/instance.hpp"
 
@@ -37,8 +38,10 @@ double measured_mops(const wasm::Module &module) {
     uint64_t calls = 0;
     // What others take of the machine now says nothing of how fast it is.
     const uint64_t begun = platform::processor_ns();
+    // A test starts its nodes many times, and its pods take no virtual time at any speed.
+    const uint64_t wanted_ns = limits::interp_mops_ms * (platform::is_cluster_steady ? 50000 : 1000000);
     uint64_t passed = 0;
-    while (tick != nullptr && passed < limits::interp_mops_ms * 1000000) {
+    while (tick != nullptr && passed < wanted_ns) {
         wasm::Trap trap = wasm::Trap::none;
         error = instance.call(*tick, argument, result, trap);
         calls++;

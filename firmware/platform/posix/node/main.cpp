@@ -25,7 +25,9 @@
 #include "kube32/json/text.hpp"
 #include "kube32/platform/files.hpp"
 #include "kube32/platform/profile.hpp"
+#include "kube32/platform/steady_cluster.hpp"
 #include "kube32/platform/system.hpp"
+#include "kube32/platform/virtual_time.hpp"
 
 #include <arpa/inet.h>
 #include <csignal>
@@ -181,6 +183,11 @@ node::Trial::Times trial_times() {
     return times;
 }
 
+bool is_in_steady_cluster() {
+    const char *setting = std::getenv("KUBE32_STEADY_CLUSTER");
+    return platform::virtual_time() != nullptr && setting != nullptr && std::string_view(setting) == "1";
+}
+
 async::Task<Error> run_worker(async::Loop &loop, const node::CommandLine &line, Process &process,
                               node::Commands &commands) {
     Error error = line.has_worker_flash ? process.worker_flash.mount(line.options.data_dir) : Error();
@@ -310,6 +317,7 @@ int main(int count, char **words) {
     if (const Error error = node::join_test_clock()) {
         return fail(error.text(), 2);
     }
+    platform::is_cluster_steady = is_in_steady_cluster();
     auto chip = node::ChipModel::open();
     if (!chip) {
         return fail(chip.error().text(), 2);

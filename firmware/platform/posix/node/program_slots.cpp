@@ -4,6 +4,7 @@
 #include "program_signature.hpp"
 
 #include "kube32/formats/sha256.hpp"
+#include "kube32/platform/steady_cluster.hpp"
 
 #include <sys/stat.h>
 #include <sys/statvfs.h>
@@ -59,10 +60,15 @@ uint64_t ProgramSlots::room() const {
     return free > states ? free - states : 1; // 0 would say that there is no slot
 }
 
+// Hashing the whole program is most of the work of a start. A steady cluster installs no update, so its
+// digest only has to name the code cache, and covers the headers with the linker's build ID.
 std::string ProgramSlots::sha256() const {
+    constexpr size_t headers_bytes = 4096;
     const platform::KeptFile program{own_program()};
+    const Bytes content = program.content();
     Sha256 hash;
-    hash.update(program.content());
+    hash.update(platform::is_cluster_steady ? content.first(std::min(content.size(), headers_bytes))
+                                            : content);
     const auto digest = hash.finish();
     return digest ? hex(*digest) : std::string();
 }

@@ -2,6 +2,7 @@
 
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/names.hpp"
+#include "kube32/platform/steady_cluster.hpp"
 
 namespace kube32::api {
 
@@ -10,7 +11,8 @@ NodeLiveness::NodeLiveness(Cluster &cluster) : loop_(cluster.loop), started_ms_(
 }
 
 bool NodeLiveness::has_expired(const Value &time_ms) const {
-    return loop_.now_ms() - uint64_t(time_ms.integer(int64_t(started_ms_))) >= limits::node_lost_ms;
+    const uint64_t age_ms = loop_.now_ms() - uint64_t(time_ms.integer(int64_t(started_ms_)));
+    return age_ms >= platform::tolerated_silence(limits::node_lost_ms);
 }
 
 bool NodeLiveness::alive(std::string_view name, bool known) const {

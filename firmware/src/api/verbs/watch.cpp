@@ -10,6 +10,7 @@
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/messages_requests.hpp"
 #include "kube32/net/server.hpp"
+#include "kube32/platform/steady_cluster.hpp"
 
 namespace kube32::api::verbs {
 
@@ -67,7 +68,7 @@ class Watch final : WatchStream {
         const uint64_t asked_ms = uint64_t(parse_integer(seconds).value_or(0)) * 1000;
         end_ms_ = now_ms() +
                   (asked_ms == 0 ? limits::watch_timeout_ms : std::min(asked_ms, limits::watch_timeout_ms));
-        bookmark_ms_ = call_.flag("allowWatchBookmarks") ? now_ms() + limits::watch_bookmark_ms : UINT64_MAX;
+        bookmark_ms_ = call_.flag("allowWatchBookmarks") ? now_ms() + bookmark_period_ms() : UINT64_MAX;
         return {};
     }
 
@@ -116,6 +117,12 @@ class Watch final : WatchStream {
     void wake() override { changed_.set(); }
     uint64_t now_ms() const { return call_.cluster.loop.now_ms(); }
 
+    // Only a node knows that its cluster is steady. Another client would take the silence for a dead watch.
+    uint64_t bookmark_period_ms() const {
+        const bool is_node = !call_.user.node().empty();
+        return is_node ? platform::stretched(limits::watch_bookmark_ms) : limits::watch_bookmark_ms;
+    }
+
     // A node that repeats a watch has abandoned the earlier one, whose connection may never report that. When
     // the nodes' slots run out, such watches end, so that the refused node succeeds on its retry.
     Failure take_slot() {
@@ -141,7 +148,7 @@ class Watch final : WatchStream {
     }
 
     Value bookmark(uint64_t revision) {
-        bookmark_ms_ = now_ms() + limits::watch_bookmark_ms;
+        bookmark_ms_ = now_ms() + bookmark_period_ms();
         return make_json("{kind:$,apiVersion:$,metadata:{resourceVersion:$,creationTimestamp:null}}",
                          call_.resource->kind, call_.resource->api_version, cat(revision));
     }

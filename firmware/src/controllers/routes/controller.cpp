@@ -12,6 +12,7 @@
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/messages_workloads.hpp"
 #include "kube32/generated/names.hpp"
+#include "kube32/platform/steady_cluster.hpp"
 
 #include <list>
 
@@ -153,8 +154,8 @@ class RouteController final : public Controller, BrokerListener {
         if (sender->failures != 0) {
             due_ms += std::min(uint32_t(500) << std::min<uint32_t>(sender->failures, 6), push_retry_max_ms);
         } else if (sender->version == version_) {
-            due_ms +=
-                NodePortState(cluster, answers_).taken ? limits::node_port_retry_ms : limits::routes_push_ms;
+            due_ms += NodePortState(cluster, answers_).taken ? limits::node_port_retry_ms
+                                                             : platform::stretched(limits::routes_push_ms);
         }
         const uint64_t now_ms = cluster.loop.now_ms();
         if (due_ms <= now_ms) {
