@@ -6,6 +6,7 @@
 #include "kube32/base/words.hpp"
 #include "kube32/formats/sha256.hpp"
 #include "kube32/generated/messages_hardware.hpp"
+#include "kube32/hardware/simulation.hpp"
 #include "kube32/platform/files.hpp"
 
 namespace kube32::hardware {
@@ -71,8 +72,20 @@ std::string label_patch(JsonView labels, Bytes segments, Drivers &drivers) {
             held[size_t(holding.device->address)] = true;
         }
     }
+    I2cAddresses labeled;
+    for (const JsonView label : labels) {
+        const std::string name = label.name();
+        if (name.starts_with(label_i2c_prefix)) {
+            const unsigned long address = std::strtoul(&name[label_i2c_prefix.size()], nullptr, 16);
+            labeled[address % labeled.size()] = true;
+        }
+    }
     std::string changes;
     for (uint32_t address = first_i2c_address; address <= last_i2c_address; address++) {
+        if (segments[address] == no_segment && !labeled[address]) {
+            missed[address] = false;
+            continue;
+        }
         const std::string name = std::string(label_i2c_prefix) + hex_byte(address);
         const std::string before = labels[name].text();
         const bool is_missing = segments[address] == no_segment && before.starts_with(label_value(0));

@@ -63,10 +63,15 @@ JsonView JsonView::member(JsonView of, StringArg name) {
         return {};
     }
     const uint8_t *token = of.value() + tokens::container_head_bytes;
-    for (; *token != tokens::end_object; token = after_value(tokens::after(token))) {
-        if (tokens::text(token) == std::string_view(name)) {
+    while (*token != tokens::end_object) {
+        // Most names are words, which need no decoding.
+        const uint8_t tag = tokens::kind(token);
+        const bool is_word = tag >= tokens::yes;
+        const std::string_view wanted = name;
+        if (is_word ? tokens::word(tag - tokens::yes) == wanted : tokens::text(token) == wanted) {
             return JsonView(token);
         }
+        token = after_value(is_word ? token + 1 : tokens::after(token));
     }
     return {};
 }

@@ -43,6 +43,7 @@ PodWorker::PodWorker(Node &node, client::ObjectPtr pod)
     }
     record_.start_time = now_text();
     needs_slot_ = !is_admitted(*pod_);
+    has_topics_ = pod_->has_annotation(names::ann_topics);
     clean_.set();
     unmark_resumable();
     if (platform::exists(hold_file())) {
@@ -167,7 +168,16 @@ bool PodWorker::waits_for_memory() const {
            std::any_of(record_.init_containers.begin(), record_.init_containers.end(), waits);
 }
 
+client::ObjectPtr PodWorker::replace_object(client::ObjectPtr pod) {
+    has_topics_ = pod->has_annotation(names::ann_topics);
+    return std::exchange(pod_, std::move(pod));
+}
+
+// Each event asks every pod, and few of them have topics.
 bool PodWorker::is_subscribed(std::string_view topic) const {
+    if (!has_topics_) {
+        return false;
+    }
     std::string topics = "," + pod_->annotation(names::ann_topics) + ",";
     std::ranges::replace_if(topics, [](char c) { return c == ' ' || (c >= '\t' && c <= '\r'); }, ',');
     return topics.find("," + std::string(topic) + ",") != topics.npos;
@@ -233,7 +243,7 @@ void PodWorker::update(client::ObjectPtr pod) {
     if (!is_newer) {
         return;
     }
-    const client::ObjectPtr before = std::exchange(pod_, std::move(pod));
+    const client::ObjectPtr before = replace_object(std::move(pod));
     if (claim_ != nullptr && has_ended(*pod_, record_)) {
         claim_.reset();
     }
@@ -261,7 +271,7 @@ void PodWorker::update(client::ObjectPtr pod) {
 
 void PodWorker::relisted(client::ObjectPtr pod) {
     if (pod->uid() == uid_) {
-        pod_ = std::move(pod);
+        replace_object(std::move(pod));
         store_spec();
         reconcile();
         if (std::exchange(is_removed_, false)) { // the server may have lost the deletion

@@ -159,6 +159,8 @@ class PodWorker {
     }
 
   private:
+    // Returns the previous object.
+    client::ObjectPtr replace_object(client::ObjectPtr pod);
     enum class Written : uint8_t { yes, again, not_ours, invalid };
 
     async::Task<void> live();
@@ -199,6 +201,7 @@ class PodWorker {
     EmptyDirs empty_dirs_;
     std::shared_ptr<hardware::Claim> claim_; // shared with its runs
     bool has_checkpoint_ = false; // a periodic one was taken, perhaps before the watch told of the interval
+    bool has_topics_ = false;
     bool is_silent_ = false;
     bool needs_slot_ = false;
     bool is_started_ = false; // not while it is held and lies on disk since the node stopped

@@ -189,7 +189,7 @@ async::Task<PodWorker::Look> PodWorker::look() {
 // The pod came back under another uid: the copy here is that pod from now on, which has not started yet.
 void PodWorker::become(client::ObjectPtr pod) {
     const std::string before = folder();
-    pod_ = std::move(pod);
+    replace_object(std::move(pod));
     uid_ = pod_->uid();
     returned_version = pod_->version();
     platform::move_folder(before, folder()); // there is none unless the node's last life has saved the pod

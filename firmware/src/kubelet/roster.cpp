@@ -341,7 +341,7 @@ void Roster::drop_held(const PodPtr &pod) {
 
 async::Task<void> Roster::look_at_held() {
     while (true) {
-        co_await node_.loop.sleep(limits::pod_held_look_ms);
+        co_await node_.loop.sleep(node_.loop.until_beat(limits::pod_held_look_ms));
         look_at_all();
     }
 }

@@ -162,7 +162,11 @@ class Run final : public wasm::PodServices, public wasm::Carried {
         return false;
     }
     // A message has come into a channel that the pod may wait for.
-    void stir() { stir_.set(); }
+    void stir() {
+        if (channels_.count() != 0) {
+            stir_.set();
+        }
+    }
     // Something has changed that an idle pod would notice in its next tick.
     void wake();
     // What k32_pod_serial returns for this pod.

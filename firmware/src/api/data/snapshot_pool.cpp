@@ -83,7 +83,7 @@ bool SnapshotPool::is_expected() const {
 async::Task<void> SnapshotPool::keep_heap_free() {
     constexpr uint32_t poll_ms = 500;
     while (true) {
-        co_await cluster_.loop.sleep(poll_ms);
+        co_await cluster_.loop.sleep(cluster_.loop.until_beat(poll_ms));
         memory::keep_heap_free(size_t(limits::cluster_free_heap_bytes) +
                                (is_expected() ? unused_bytes() : 0));
         if (!memory::pods_borrow_from_heap() ||
