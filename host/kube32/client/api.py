@@ -17,6 +17,7 @@ from kube32.client.stream import json_lines
 from kube32.client.transport import Body, ClientResponse, Query, Transport
 from kube32.contract import CONSTANTS, Constants, Resource, resource_of
 from kube32.model.objects import Obj
+from kube32.system import virtual_time
 
 JsonPatch = list[Obj]
 WatchItem = tuple[str, Obj]
@@ -309,6 +310,7 @@ class ApiClient:
         With bookmarks our server is never silent for long; if it is, the stream is dead and TimeoutError is raised. A
         stream of Kubernetes, which may be silent, just ends then: the next one finds out.
         """
+        bookmarks = bookmarks and not virtual_time.is_steady()
         query = {"watch": "1", **_selectors(label_selector, field_selector)}
         if resource_version:
             query["resourceVersion"] = resource_version

@@ -57,6 +57,8 @@ class ClientResponse(ABC):
 class Transport(ABC):
     """The way to one API server: over HTTPS, or inside the process of the control plane."""
 
+    is_in_process = False
+
     @abstractmethod
     async def send(
         self,

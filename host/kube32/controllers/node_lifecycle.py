@@ -13,6 +13,7 @@ from kube32.contract import NAMES, Limits, text
 from kube32.controllers.deadlines import Deadlines
 from kube32.formats.times import now_rfc3339
 from kube32.model.objects import Obj, condition, is_true, name_of, spec_of, status_of
+from kube32.system import virtual_time
 
 _MANAGED = (
     NAMES.taint_not_ready,
@@ -35,7 +36,7 @@ class NodeLifecycle:
         self._client = client
         self._nodes = nodes
         self._leases = leases
-        self._lost_s = limits.node_lost_ms / 1000
+        self._lost_s = virtual_time.stretched(limits.node_lost_ms / 1000)
         self._events = events
         self._silent: Deadlines[str] = Deadlines()
         self._lost: set[str] = set()

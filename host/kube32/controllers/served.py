@@ -15,8 +15,7 @@ _LOG = logging.getLogger(__name__)
 # Definitions that are applied together are read together.
 _SETTLE_S = 0.1
 _RETRY_FIRST_S = 1.0
-# Without any change, as often as Kubernetes' controllers do.
-_REFRESH_S = 30.0
+_RETRY_MAX_S = 30.0
 
 
 class ServedKinds:
@@ -74,14 +73,14 @@ class ServedKinds:
             listener()
 
     async def run(self) -> None:
-        """Keeps `resources` up to date until cancelled."""
-        backoff = Backoff(_RETRY_FIRST_S, _REFRESH_S)
+        """Keeps `resources` up to date until cancelled. The server serves a kind before it reports the definition."""
+        backoff = Backoff(_RETRY_FIRST_S, _RETRY_MAX_S)
         while True:
             await self.refresh()
             if not self.failure:
                 backoff.reset()
             try:
-                async with asyncio.timeout(backoff.pause_s() if self.failure else _REFRESH_S):
+                async with asyncio.timeout(backoff.pause_s() if self.failure else None):
                     await self._changed.wait()
             except TimeoutError:
                 continue

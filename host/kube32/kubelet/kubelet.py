@@ -35,6 +35,7 @@ from kube32.kubelet.endpoints.storage import StorageEndpoint
 from kube32.kubelet.held import notes
 from kube32.kubelet.held.handover import hand_over
 from kube32.kubelet.held.pods import HeldPods
+from kube32.kubelet.inputs.config_watches import ConfigWatches
 from kube32.kubelet.inputs.counting import counting_for
 from kube32.kubelet.inputs.downward import NodeFacts
 from kube32.kubelet.inputs.images import Images
@@ -133,7 +134,8 @@ class Kubelet:
         )
         self._storage = None if options.storage is None else NodeStorage(options.storage)
         self._states = SavedStates(data_dir / "state", name, limits)
-        self._pod_left = asyncio.Event()
+        self._may_have_unused_state = asyncio.Event()
+        self._config_watches = ConfigWatches(client) if client.transport.is_in_process else None
         self._server: KubeletServer | None = None
         self._node_status: NodeStatus | None = None
         self._services: NodeServices | None = None
@@ -156,6 +158,23 @@ class Kubelet:
     def _memory_used(self) -> int:
         """What counts for MemoryPressure: all memory if a pod waits for some, so that no others come."""
         return self._options.memory_bytes if self.registry.waits_for_memory else self._heap.used
+
+    def _note_memory(self) -> None:
+        if self._node_status is not None:
+            self._node_status.note_memory()
+
+    def _note_change(self) -> None:
+        if self._node_status is not None:
+            self._node_status.note_change()
+
+    def _on_pod_status(self) -> None:
+        self._note_memory()
+        self._note_change()
+
+    def _on_state_listing(self) -> None:
+        assert self._node_status is not None
+        self._node_status.send_again()
+        self._may_have_unused_state.set()
 
     def tell_address(self) -> None:
         """The node's address in `options` has changed: its Node and its pods say so from now on."""
@@ -205,7 +224,8 @@ class Kubelet:
             images=self._services.images.listed,
             saved_states=self._states.listing,
         )
-        self._states.on_listing = partial(self._fence.post, self._node_status.send_again)
+        self._states.on_listing = partial(self._fence.post, self._on_state_listing)
+        self._heap.on_change = partial(self._fence.post, self._note_memory)
         self._informer.subscribe(self._on_pod)
         self._informer.on_list = self._on_list
         self._lease.start()
@@ -228,6 +248,8 @@ class Kubelet:
         await self._held.close()
         await self._tasks.close()
         await asyncio.gather(*(w.halt(_HALT_GRACE_S) for w in self.registry.all()), return_exceptions=True)
+        if self._config_watches is not None:
+            await self._config_watches.close()
         if self._server is not None:
             await self._server.stop()
         if self.keeper.is_saving:
@@ -278,6 +300,8 @@ class Kubelet:
             lacks_broker=lambda: self.lacks_broker() or not self._lease.fresh(),
             has_listed_states=self._has_listed_states,
             has_free_slot=lambda: sum(w.holds_slot for w in self.registry.all()) < self._options.pods,
+            on_pod_status=self._on_pod_status,
+            config_watches=self._config_watches,
         )
 
     def _has_listed_states(self) -> bool:
@@ -285,14 +309,18 @@ class Kubelet:
         return (status_of(node).get("volumesInUse") or []) == self._states.listing()
 
     async def _collect_states(self) -> None:
+        def pods() -> list[Obj]:
+            return [worker.pod for worker in self.registry.all()]
+
         await self.ready.wait()
         while True:
-            self._pod_left.clear()
+            self._may_have_unused_state.clear()
             if self._lease.fresh():
-                await self._states.collect(self._client, lambda: [w.pod for w in self.registry.all()])
+                await self._states.collect(self._client, pods)
+            pause_s = self._limits.state_collect_ms / 1000 if self._states.has_unused(pods()) else None
             with suppress(TimeoutError):
-                async with asyncio.timeout(self._limits.state_collect_ms / 1000):
-                    await self._pod_left.wait()
+                async with asyncio.timeout(pause_s):
+                    await self._may_have_unused_state.wait()
 
     async def _listen(self) -> None:
         context = server_ssl_context(self.credentials, self._data_dir)
@@ -319,7 +347,10 @@ class Kubelet:
             self.called_from,
             CapacityEndpoint(self.registry, self._heap, self._storage, self._limits, self._options.hardware),
             HardwareEndpoint(
-                self._services, self.registry, lambda: self._options.memory_bytes - self._heap.used
+                self._services,
+                self.registry,
+                lambda: self._options.memory_bytes - self._heap.used,
+                self._note_change,
             ),
             self._log,
             self._states,
@@ -446,6 +477,7 @@ class Kubelet:
         if self.registry.get(worker.uid) is not worker:
             return
         self.registry.remove(worker)
+        self._note_memory()
         self._leaving[worker.key] = worker
         self._tasks.spawn(self._leave, worker)
 
@@ -456,7 +488,8 @@ class Kubelet:
         finally:
             if self._leaving.get(worker.key) is worker:
                 del self._leaving[worker.key]
-        self._pod_left.set()
+        self._may_have_unused_state.set()
+        self._note_change()
         self._services.images.keep({d for w in self.registry.all() for d in w.digests})
         await self._hand_over(worker)
 

@@ -52,6 +52,8 @@ class InProcessResponse(ClientResponse):
 class InProcessTransport(Transport):
     """Calls `server.dispatch` on the server's loop, with a bearer token as any other client has, or "" for none."""
 
+    is_in_process = True
+
     def __init__(
         self,
         server: ApiServer,

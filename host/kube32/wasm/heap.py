@@ -6,6 +6,7 @@ import errno
 import sys
 import threading
 from collections import Counter
+from collections.abc import Callable
 
 from kube32.contract import text
 
@@ -28,6 +29,8 @@ class Heap:
     """
 
     def __init__(self, size: int | None = None, pool_overhead: int = 0) -> None:
+        self.on_change: Callable[[], None] = lambda: None
+        """The heap calls this when `used` has changed, on the thread that changed it."""
         self._overhead = pool_overhead
         self._size = size
         self._used = 0
@@ -60,12 +63,14 @@ class Heap:
             needed = memory_bytes + (0 if self._modules[module] else module_bytes)
             self._take(needed)
             self._modules[module] += 1
+        self.on_change()
         return Share(self, module, module_bytes, memory_bytes, spare)
 
     def grow(self, more: int) -> None:
         """Takes more bytes. Raises NoMemory."""
         with self._lock:
             self._take(more)
+        self.on_change()
 
     def close(self, module: str, module_bytes: int, memory_bytes: int) -> None:
         """Gives back what an instance had."""
@@ -73,6 +78,7 @@ class Heap:
             self._modules[module] -= 1
             self._used -= memory_bytes + (0 if self._modules[module] else module_bytes)
             self._modules += Counter()  # forgets those that nobody runs
+        self.on_change()
 
     def _take(self, needed: int) -> None:
         free = None if self._size is None else self._size - self._used

@@ -23,8 +23,10 @@ from kube32.wasm import Engine
 
 
 @pytest.fixture
-async def world(tmp_path: Path) -> AsyncIterator[World]:
-    limits, loop = limits_for("laptop").replace(interp_mops_ms=1), asyncio.get_running_loop()
+async def world(tmp_path: Path, request: pytest.FixtureRequest) -> AsyncIterator[World]:
+    """An indirect parameter gives limits to change."""
+    limits = limits_for("laptop").replace(interp_mops_ms=1, **getattr(request, "param", {}))
+    loop = asyncio.get_running_loop()
     credentials = Credentials.create(tmp_path / "pki", limits, advertise=[])
     async with AsyncExitStack() as stack:
         cluster = Cluster.open(Store(limits), credentials, tmp_path, limits)

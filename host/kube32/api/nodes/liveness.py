@@ -9,6 +9,7 @@ from collections.abc import Callable
 
 from kube32.contract import NAMES, Limits, resource_of
 from kube32.store import Change, Store
+from kube32.system import virtual_time
 
 
 class NodeLiveness:
@@ -16,7 +17,7 @@ class NodeLiveness:
 
     def __init__(self, store: Store, limits: Limits, clock: Callable[[], float] = time.monotonic) -> None:
         self._clock = clock
-        self._lost_s = limits.node_lost_ms / 1000
+        self._lost_s = virtual_time.stretched(limits.node_lost_ms / 1000)
         self._started = clock()
         self._seen: dict[str, float] = {}
         # Also of nodes whose Lease was deleted, which says nothing of whether they live.

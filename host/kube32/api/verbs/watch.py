@@ -24,6 +24,7 @@ from kube32.api.status import (
 from kube32.api.verbs import lists
 from kube32.contract import NAMES, Resource, text
 from kube32.store import SlowWatcher, TooManyStreams, WatchEvent, WatchExpired, WatchStream
+from kube32.system import virtual_time
 
 _FRAME_BYTES = 65536
 _INITIAL_END = "k8s.io/initial-events-end"
@@ -107,7 +108,7 @@ def _since(call: Call, initial: bool | None) -> int | None:
 
 
 def _timeout_s(call: Call) -> float:
-    longest = call.limits.watch_timeout_ms / 1000
+    longest = virtual_time.stretched(call.limits.watch_timeout_ms / 1000)
     value = call.request.q("timeoutSeconds")
     if not value:
         return longest

@@ -31,6 +31,7 @@ from kube32.model.objects import (
     uid_of,
 )
 from kube32.model.protections import unenforced
+from kube32.system import virtual_time
 
 _LOG = logging.getLogger(__name__)
 _RETRY_FIRST_S = 1.0
@@ -326,7 +327,7 @@ class _Sender:
         self._accepted = b""
         self._is_too_large = False
         self._ports = ports
-        self._push_s = limits.routes_push_ms / 1000
+        self._push_s = virtual_time.stretched(limits.routes_push_ms / 1000)
         self._tell = tell
         self._cause = ""
         self._retry_s = limits.node_port_retry_ms / 1000

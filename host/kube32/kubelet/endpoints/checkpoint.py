@@ -83,10 +83,13 @@ class CheckpointEndpoint:
                 raise _not_movable(NotMovable(await self._foresee(worker, container)))
             if hold is not None:
                 await self._hold_at_rest(worker, hold)
+                self._held.note_hold()
             is_forced = request.query.get("force") == "true" or self._is_leaving()
             force = Force(container.report_ended_call) if is_forced else None
             state = await self._take(worker, container, leave, timeout_ms, force)
-            worker.hold = hold or worker.hold
+            if hold is not None:
+                worker.hold = hold
+                self._held.note_hold()
             if hold is not None and not remove_spec(worker.context):
                 state.release()
                 raise Refusal("ServiceUnavailable", text.blockers.spec_stays())

@@ -21,9 +21,16 @@ from kube32.model.objects import Obj, status_of
 
 
 class HardwareEndpoint:
-    """Of one node, with or without a board."""
+    """Of one node, with or without a board. It calls `on_input` after a request has changed an input or a part."""
 
-    def __init__(self, node: NodeServices, registry: Registry, free_bytes: Callable[[], int]) -> None:
+    def __init__(
+        self,
+        node: NodeServices,
+        registry: Registry,
+        free_bytes: Callable[[], int],
+        on_input: Callable[[], None],
+    ) -> None:
+        self._on_input = on_input
         self.board = node.hardware
         self._node = node
         self._registry = registry
@@ -56,6 +63,7 @@ class HardwareEndpoint:
                     raise no_input(path)
         except InputError as error:
             raise Refusal(error.reason, str(error)).with_cause(error.cause_name) from None
+        self._on_input()
         return json_answer({})
 
     def _status(self) -> status_screen.NodeStatus:

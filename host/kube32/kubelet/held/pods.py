@@ -1,7 +1,8 @@
 """The pods that this node holds frozen for a Checkpoint, and the looks at them (look.py says what follows from a look).
 
-It looks every `pod_held_look_ms`, and when something may have changed: a /thaw, the pod in the kubelet's watch, a Lease
-that is renewed after a gap. Freezing a pod and looking at it exclude each other (`PodWorker.turn`).
+While it holds a pod, it looks every `pod_held_look_ms`, and when something may have changed: a /thaw, the pod in the
+kubelet's watch, a Lease that is renewed after a gap. Freezing a pod and looking at it exclude each other
+(`PodWorker.turn`).
 """
 
 import asyncio
@@ -50,12 +51,20 @@ class HeldPods:
         self._tasks = Tasks()
         self._due: set[PodWorker] = set()
         self._returning: set[PodWorker] = set()
+        self._new_hold = asyncio.Event()
 
     async def run(self) -> None:
         """Looks at all held pods from time to time, for ever."""
         while True:
+            self._new_hold.clear()
+            if all(worker.hold is None for worker in self._registry.all()):
+                await self._new_hold.wait()
             await asyncio.sleep(self._period_s)
             self.look_at_all()
+
+    def note_hold(self) -> None:
+        """Call this after a pod was put on hold, so that the periodic looks begin."""
+        self._new_hold.set()
 
     async def close(self) -> None:
         """Looks no more."""

@@ -59,6 +59,11 @@ class ConfigSource:
         """Whether it has read a ConfigMap or Secret from the API server, or found one missing."""
         return bool(self._seen)
 
+    @property
+    def mutable(self) -> set[tuple[str, str]]:
+        """The kind and name of each object that it has read or found missing, unless the object is immutable."""
+        return self._seen.keys() - self.fixed.keys()
+
     async def env_from(self, entry: Obj) -> dict[str, str]:
         """The variables of an entry of envFrom."""
         found: dict[str, str] = {}

@@ -1,6 +1,7 @@
 """Tokens of a pod's ServiceAccount: for its volumes, and for what it asks the API server."""
 
 import asyncio
+import math
 from dataclasses import dataclass
 
 from kube32.client.api import ApiClient
@@ -30,6 +31,11 @@ class AccountTokens:
     def forget(self) -> None:
         """The pod has another uid: tokens of before have ended with the old one."""
         self._known.clear()
+
+    @property
+    def renew_at(self) -> float:
+        """The loop's time at which the first token is due for renewal, or infinity without tokens."""
+        return min((token.renew_at for token in self._known.values()), default=math.inf)
 
     async def token(self, pod: Obj, audience: str = "", seconds: int = CONSTANTS.token_seconds) -> str:
         """A token for an audience, "" for the API server. Raises ApiError or OSError."""

@@ -58,9 +58,9 @@ class LeaseThread:
         self._on_renewed = on_renewed
         self._on_recovered = on_recovered
         self._boottime = boottime
-        self._fence_s = limits.node_fence_ms / 1000
+        self._fence_s = virtual_time.stretched(limits.node_fence_ms / 1000)
         # Halfway to being declared lost, a call that still runs is ended.
-        self._overdue_s = (limits.node_fence_ms + limits.node_lost_ms) / 2000
+        self._overdue_s = virtual_time.stretched((limits.node_fence_ms + limits.node_lost_ms) / 2000)
         self._loop: asyncio.AbstractEventLoop | None = None
         self._stop: asyncio.Event | None = None
         self._stopping = False
@@ -119,7 +119,8 @@ class LeaseThread:
             before, renewed = renewed, await self._renew(client, period_s)
             if renewed and not before and self._on_recovered is not None:
                 self._on_recovered()
-            await asyncio.sleep((period_s if renewed else _RETRY_S) * random.uniform(0.8, 1.0))
+            pause_s = virtual_time.stretched(period_s) if renewed else _RETRY_S
+            await asyncio.sleep(pause_s * random.uniform(0.8, 1.0))
 
     async def _renew(self, client: ApiClient, timeout_s: float) -> bool:
         sent = self._boottime()

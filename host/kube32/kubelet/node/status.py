@@ -19,11 +19,14 @@ from kube32.kubelet._sockets.pool import offered
 from kube32.kubelet.node.info import node_info
 from kube32.model.footprint import allocatable_bytes
 from kube32.model.objects import Obj, annotation, condition, metadata_of, status_of
+from kube32.system import virtual_time
 
 _LOG = logging.getLogger(__name__)
 _RETRY_FIRST_S = 0.25
 _RETRY_MAX_S = 10.0
-_PRESSURE_POLL_S = 0.5
+_PRESSURE_SETTLE_S = 0.05
+_SETTLING_ROUNDS = 3
+"""I2C discovery may miss a busy part once, and removes a label at the second miss."""
 
 
 @dataclass(slots=True)
@@ -91,6 +94,9 @@ class NodeStatus:
         self._sent_at = 0.0
         self._again = False
         self._had_pressure = False
+        self._pressure_check: asyncio.TimerHandle | None = None
+        self._rounds_left = _SETTLING_ROUNDS
+        self._is_resting = False
         self._wake = asyncio.Event()
         self._unreached = ""
         self._changes: dict[str, str] = {}
@@ -107,7 +113,7 @@ class NodeStatus:
             try:
                 await self._refresh()
                 backoff.reset()
-                pause_s = self._limits.node_status_ms / 1000 * random.uniform(0.8, 1.0)
+                pause_s = self._period_s() * random.uniform(0.8, 1.0)
             except (ApiError, OSError) as error:
                 _LOG.info(
                     "cannot update the status of node %s: %s", self._name, str(error) or type(error).__name__
@@ -118,18 +124,36 @@ class NodeStatus:
                 pause_s = backoff.pause_s()
             with suppress(TimeoutError):
                 async with asyncio.timeout(pause_s):
-                    await self._change()
-            self._wake.clear()
-
-    async def _change(self) -> None:
-        """Waits for `send_again`, or for memory pressure to begin or end: the scheduler acts on the reported state."""
-        while not self._wake.is_set():
-            with suppress(TimeoutError):
-                async with asyncio.timeout(_PRESSURE_POLL_S):
                     await self._wake.wait()
-            if self._has_pressure() != self._had_pressure:
-                self._had_pressure = not self._had_pressure  # a failed update is retried with backoff
-                return
+            self._wake.clear()
+            self._is_resting = False
+
+    def _period_s(self) -> float:
+        """The node of a steady test rests once its pods and parts have stayed the same for some rounds."""
+        period_s = self._limits.node_status_ms / 1000
+        self._rounds_left -= 1
+        self._is_resting = self._rounds_left < 0 and virtual_time.is_steady()
+        return virtual_time.stretched(period_s) if self._is_resting else period_s
+
+    def note_change(self) -> None:
+        """Call this when a pod or a part of the board has changed, since the images and I2C labels depend on them."""
+        self._rounds_left = _SETTLING_ROUNDS
+        if self._is_resting:
+            self._wake.set()
+
+    def note_memory(self) -> None:
+        """Call this when `memory_used` may have changed. One check serves all calls of a short time."""
+        if self._pressure_check is None:
+            self._pressure_check = asyncio.get_running_loop().call_later(
+                _PRESSURE_SETTLE_S, self._check_pressure
+            )
+
+    def _check_pressure(self) -> None:
+        """Reports at once when memory pressure begins or ends, because the scheduler acts on the reported state."""
+        self._pressure_check = None
+        if self._has_pressure() != self._had_pressure:
+            self._had_pressure = not self._had_pressure  # a failed update is retried with backoff
+            self._wake.set()
 
     def _has_pressure(self) -> bool:
         return self._options.memory_bytes - self._memory_used() < self._limits.node_memory_pressure_bytes

@@ -136,11 +136,10 @@ class Container:
         return 0 if self.thread is None else self.thread.cpu_ns
 
     def nudge(self) -> None:
-        """The pod has changed: a start that waits is tried again, and the mounted fields are updated."""
+        """The pod has changed: a start that waits is tried again."""
         self._nudged.set()
         if self.current is not None:
             self.current.thread.wake()  # its guards may have changed
-            self.current.prepared.refresher.refresh_now()
 
     def renew(self) -> None:
         """Ends a run whose image the pod no longer names; the next one has the new image, whatever the restart

@@ -240,7 +240,7 @@ class Starter:
         store = partial(store_config, context, container["name"], source.given)
         if source.has_asked:
             store()
-        refresher = Refresher(context, projections, changing, node.limits, source.fixed, source.given, store)
+        refresher = Refresher(context, projections, changing, node.limits, source, store)
         return refresher, None if words is None else words.source, source.given
 
     async def _share_quotas(self, module: LoadedModule, mounts: list[Mount]) -> None:

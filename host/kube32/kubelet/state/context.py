@@ -74,6 +74,8 @@ class PodContext:
 
     def __init__(self, pod: Obj, node: NodeServices) -> None:
         self.pod = pod
+        self.metadata_listeners: set[Callable[[], None]] = set()
+        """The context calls these when the pod's uid, labels or annotations have changed."""
         self.key = key_of(pod)
         self.uid = uid_of(pod)
         self.node = node
@@ -115,7 +117,8 @@ class PodContext:
         state = PodState(directory)
         await state.forget()
         await self.writer.close()
-        self.pod, self.uid, self.directory, self.state = pod, uid, directory, state
+        self._take(pod)
+        self.uid, self.directory, self.state = uid, directory, state
         self.publisher.uid = uid
         self.record.start_time = now_rfc3339()
         self.tokens.forget()
@@ -141,12 +144,19 @@ class PodContext:
     def observe(self, pod: Obj) -> None:
         """Takes a newer object of the pod."""
         if uid_of(pod) == self.uid and version_of(pod) >= version_of(self.pod):
-            self.pod = pod
+            self._take(pod)
 
     def compare(self, pod: Obj) -> None:
         """Takes the pod as the server lists it, which after a crash may be older than the last one."""
         if uid_of(pod) == self.uid:
-            self.pod = pod
+            self._take(pod)
+
+    def _take(self, pod: Obj) -> None:
+        before, after = metadata_of(self.pod), metadata_of(pod)
+        self.pod = pod
+        if any(before.get(name) != after.get(name) for name in ("uid", "labels", "annotations")):
+            for listener in self.metadata_listeners:
+                listener()
 
     @property
     def is_reported(self) -> bool:
@@ -169,6 +179,7 @@ class PodContext:
         if self._creating is not None:
             self._creating.cancel()
         self.writer.changed()
+        self.node.on_pod_status()
 
     def topics_changed(self) -> None:
         """The pod takes events from now on, or no longer."""

@@ -10,6 +10,7 @@ from kube32.contract import Limits
 from kube32.hardware.board import Board
 from kube32.kubelet._sockets.pool import SocketPool
 from kube32.kubelet.calls.threads import NodeThreads
+from kube32.kubelet.inputs.config_watches import ConfigWatches
 from kube32.kubelet.inputs.downward import NodeFacts
 from kube32.kubelet.inputs.images import Images
 from kube32.kubelet.inputs.storage import NodeStorage
@@ -61,3 +62,7 @@ class NodeServices:
     sockets: SocketPool | None = None
     pod_serial: Callable[[str, str], int] = lambda _namespace, _name: 0
     """Returns the serial of a pod by its name. Any thread."""
+    on_pod_status: Callable[[], None] = lambda: None
+    """A pod calls this when its status has changed."""
+    config_watches: ConfigWatches | None = None
+    """The node has them only if its control plane is in the same process."""

@@ -138,6 +138,10 @@ class SavedStates:
             elif workload in self._generations:
                 self._missing_since.setdefault(workload, time.monotonic())
 
+    def has_unused(self, pods: Iterable[Obj]) -> bool:
+        """Whether a workload has state here but none of these pods, so that `collect` has to check on it."""
+        return bool(self._missing_since) or not self._generations.copy().keys() <= set(map(workload_of, pods))
+
     def _remove_orphan(self) -> bool:
         """Frees space for another workload. False if no state belongs to a deleted workload."""
         orphan = next(iter(self._missing_since.copy()), None)

@@ -3,6 +3,7 @@
 A thread that runs a pod must come from `start_thread`, and wait only for an event from `new_event`.
 """
 
+import os
 import threading
 import time
 from collections.abc import Callable
@@ -17,6 +18,8 @@ VARIABLE = "KUBE32_TEST_CLOCK"
 STEADY_VARIABLE = "KUBE32_STEADY_CLUSTER"
 """The runner sets this to 1 if the test never stops its control plane and cannot lose one node alone."""
 
+_STEADY_S = 10 * 365 * 24 * 3600.0
+
 current: NodeClock | None = None
 """Set while this process is a node of such a test."""
 
@@ -28,6 +31,16 @@ class Event(Protocol):
     def set(self) -> None: ...
     def clear(self) -> None: ...
     def wait(self, timeout: float | None = None) -> bool: ...
+
+
+def is_steady() -> bool:
+    """Whether this process is a node of a test that cannot lose a node."""
+    return current is not None and os.environ.get(STEADY_VARIABLE) == "1"
+
+
+def stretched(seconds: float) -> float:
+    """Returns the period of a heartbeat, or the time for which one may be missed. In a steady test, neither ends."""
+    return _STEADY_S if is_steady() else seconds
 
 
 def new_event() -> Event:
