@@ -1,4 +1,4 @@
-"""Two commits side by side: `python -m bench compare REVISION [api|move|snapshot ...]`, api and move without names.
+"""Two commits side by side: `python -m bench compare REVISION [NAME ...]`, api and move without names.
 
 REVISION is checked out into a temporary folder. It and this working tree, uncommitted changes included, run the same
 benches in turns, nine times, each run a process of its own with its own tree's code. The medians are compared.
@@ -7,6 +7,7 @@ benches in turns, nine times, each run a process of its own with its own tree's 
 import json
 import os
 import re
+import shutil
 import statistics
 import sys
 import tempfile
@@ -32,7 +33,10 @@ AMOUNTS: dict[str, dict[str, float]] = {
     "api": {"STARTS": 1, "ROUNDS": 1, "ROUND_S": 1, "OBJECTS": 300, "WATCHED": 100, "SETTLE_S": 0.5},
     "move": {"MOVES": 20},
     "snapshot": {},
+    "virtual-time": {"DAY_S": 3 * 3600},
 }
+# These benches use only the commands of a tree, so both trees are measured by this tree's method.
+_SHARED_FILES = ("virtual_time.py",)
 USUAL = ("api", "move")
 # Counts such as "1,000 pods" differ from run to run; "64 KiB" and "SHA-256" are part of a figure's name.
 _COUNT = re.compile(r"(?<![\w-])\d[\d,]{2,}")
@@ -131,6 +135,8 @@ def _checked_out(revision: str) -> Iterator[Path]:
         tree = Path(folder).resolve() / "tree"
         output([*git, "worktree", "add", "--detach", tree, revision])
         try:
+            for file in _SHARED_FILES:
+                shutil.copy(Path(__file__).with_name(file), tree / "bench")
             yield tree
         finally:
             output([*git, "worktree", "remove", "--force", tree])

@@ -17,7 +17,7 @@ def main(tree: str, name: str, folder: str, *constants: str) -> None:
         if not Path(str(module.__file__)).resolve().is_relative_to(Path(tree).resolve()):
             sys.exit(f"{module.__file__} is not below {tree}")
     harness.OUTPUT = Path(folder)  # type: ignore[attr-defined]
-    bench = importlib.import_module(f"bench.{name}")
+    bench = importlib.import_module(f"bench.{name.replace('-', '_')}")
     for constant in constants:
         key, _, number = constant.partition("=")
         if not hasattr(bench, key):
