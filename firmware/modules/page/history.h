@@ -15,6 +15,11 @@ extern float __heap_base[][STEPS];
 #define means __heap_base
 
 static uint32_t sample_counts[MAX_SERIES], last_on_at[MAX_SERIES];
+// The last value of each series, which stands while its driver has the same serial. 0 is no serial.
+static struct {
+    int32_t serial;
+    float value;
+} known[MAX_SERIES];
 // On the pod's clock.
 static int64_t step_start_ms;
 // The wall clock minus the pod's clock, or 0 if there has been no wall clock.
@@ -44,6 +49,7 @@ static void clear_history(void) {
 static void resume_history(void) {
     awaits_clock_until_s = now_s() + CLOCK_WAIT_S;
     driver_offset_ms = 0;
+    __builtin_memset(known, 0, sizeof known); // the serials were those of another run of a node
     if (!clock_offset_ms)
         clear_history();
 }
@@ -127,11 +133,22 @@ static int64_t real_brightness(int64_t reported, Text report, const char *switch
 static void sample(void) {
     Source source;
     Text report = {"", 0}, readings = report;
-    for (uint32_t series = 0, fetched = MAX_DEVICES; series < content.series; series++) {
+    int32_t serial = 0, is_fetched = 0;
+    for (uint32_t series = 0, device = MAX_DEVICES; series < content.series; series++) {
         read_source(&source, 2 * series);
-        if (source.device != fetched) {
-            fetched = source.device;
-            fetch(fetched, "/");
+        if (source.device != device) {
+            device = source.device;
+            serial = serial_of_driver(device);
+            is_fetched = 0;
+        }
+        if (serial && serial == known[series].serial) {
+            add_sample(series, known[series].value);
+            continue;
+        }
+        known[series].serial = 0;
+        if (!is_fetched) {
+            is_fetched = 1;
+            fetch(device, "/");
             report = cut_json(&response, 0);
             readings = readings_in(report);
             if (!series)
@@ -144,7 +161,10 @@ static void sample(void) {
         read_source(&source, 2 * series + 1);
         if (*source.reading)
             value = real_brightness(value, report, source.reading);
-        add_sample(series, !value && has_pulse ? PULSE : (float)(value / 1000.0));
+        known[series].value = value / 1000.0;
+        if (!member_of(report, "level_pct").length) // a light does not publish the steps of a fade
+            known[series].serial = serial;
+        add_sample(series, !value && has_pulse ? PULSE : known[series].value);
     }
 }
 

@@ -3,6 +3,7 @@
 #define PEERS_H
 
 #include "content.h"
+#include "idle.h"
 
 enum { TIMEOUT_MS = 2000, RETRY_S = 8, MAX_COMMAND_BYTES = 1024 };
 
@@ -42,6 +43,17 @@ static int32_t fetch(uint32_t peer, const char *path) {
         retry_at_s[peer] = last_retry_at_s;
     }
     return status;
+}
+
+// A number that changes whenever the Device's report does, or 0 if its driver does not run on this node. This
+// overwrites `buffer`.
+static int32_t serial_of_driver(uint32_t device) {
+    static const char suffix[] = "-driver";
+    read_peer_name(buffer, device);
+    const uint32_t length = text_length(buffer);
+    __builtin_memcpy(buffer + length, suffix, sizeof suffix);
+    const int32_t serial = skips_ticks() ? k32_pod_serial(buffer, length + sizeof suffix - 1) : 0;
+    return serial > 0 ? serial : 0;
 }
 
 // The response is empty if there is no such output.

@@ -14,7 +14,7 @@ NAME_BYTES = 68
 """Of a Service's or a reading's name, with its NUL."""
 OUTPUTS_PER_STATE = 4
 """The named outputs whose own reports one refresh can ask for. Each costs a call to its driver."""
-BUFFER_BYTES = 6144
+BUFFER_BYTES = 6080
 FIXED_BYTES = 8192
 """The module's memory without its history."""
 

@@ -47,6 +47,7 @@ class Rig:
         self.limit = objects.memory_bytes(MAX_SERIES if wasm else len(series))
         self.env = {"POD_UID": UID, "PAGE_PASSWORD": password}
         self.now, self.epoch, self.saved, self.can_save = 1, 1_800_000_000_000, saved, True
+        self.serials = {}
         self.calls, self.log, self.random = [], [], random.Random(seed)
         self.responses = {
             "http://air/": report(temperature_c=21.5),
@@ -113,6 +114,9 @@ class Rig:
 
     def _k32_unix_time_ms(self):
         return self.epoch and self.epoch + self.now
+
+    def _k32_pod_serial(self, *name):
+        return self.serials.get(self._read(*name).decode(), 0)
 
     def _k32_random(self):
         return self.random.getrandbits(31)
