@@ -64,6 +64,12 @@ NOINLINE static void follow_opener(void) {
     follow_at_ms = start_ms + 10 * (k32_time_ms() - start_ms) + FOLLOW_MS;
 }
 
+NOINLINE static void publish_if_due(void) {
+    const uint64_t now_ms = k32_time_ms();
+    if (now_ms >= publish_at_ms)
+        publish_at_ms = now_ms + (publish() ? RETRY_MS : REPORT_MS);
+}
+
 static const char *act(Text body) {
     const uint32_t count = select_member(&body, TEXT("action"));
     const int opens = text_is(body, "\"open\"");
@@ -85,6 +91,7 @@ static const char *act(Text body) {
     select_member(&response, TEXT("reason"));
     if (!text_is(response, "\"waiting\"")) // otherwise the contact or the opener shows a later pulse
         enter(opens ? OPENING : CLOSING);
+    publish_if_due();
     return 0;
 }
 
@@ -144,7 +151,6 @@ K32_EXPORT("k32_tick") int32_t k32_tick(uint32_t argument) {
         follow_opener();
     if (state >= CLOSING && now_ms >= arrival_ms)
         enter(is_open ? OPEN : CLOSED);
-    if (now_ms >= publish_at_ms)
-        publish_at_ms = now_ms + (publish() ? RETRY_MS : REPORT_MS);
+    publish_if_due();
     return 0;
 }

@@ -62,5 +62,6 @@ K32_EXPORT("k32_init") int32_t k32_init(void) {
 K32_EXPORT("k32_tick") int32_t k32_tick(uint32_t argument) {
     (void)argument;
     measure();
+    rest_until(0); // it skips no tick, but lets the node keep the published report
     return 0;
 }

@@ -165,11 +165,20 @@ int32_t k32_event(const char *topic, uint32_t topic_length, const char *data, ui
     return 0;
 }
 
+// The time from `utc_ms` until a field that shows the time can change.
+static uint32_t ms_until_new_time(const Field *field, uint64_t utc_ms) {
+    uint32_t period_ms = 60000;
+    for (uint32_t at = 0; at < field->format.length; at++)
+        if (field->format.at[at] == 'S')
+            period_ms = 1000;
+    return period_ms - utc_ms % period_ms;
+}
+
 // One tick makes at most one request, so that events and actions do not wait for a whole round.
 K32_EXPORT("k32_tick") int32_t k32_tick(uint32_t argument) {
     static uint64_t refreshed_at_ms;
     (void)argument;
-    const uint64_t now_ms = k32_time_ms();
+    const uint64_t now_ms = k32_time_ms(), utc_ms = k32_unix_time_ms();
     const int has_expired = message_end_ms && now_ms >= message_end_ms;
     const int starts_round = next_field >= field_count && now_ms >= round_at_ms;
     const int has_new_time = advance_times();
@@ -190,9 +199,11 @@ K32_EXPORT("k32_tick") int32_t k32_tick(uint32_t argument) {
         draw();
     }
     uint64_t next_ms = message_end_ms && message_end_ms < round_at_ms ? message_end_ms : round_at_ms;
-    for (uint32_t i = 0; i < field_count; i++)
-        if (!fields[i].device.length) // it shows the time
-            next_ms = 0;
+    for (const Field *field = fields; field < fields + field_count; field++) {
+        const uint64_t new_time_ms = now_ms + ms_until_new_time(field, utc_ms);
+        if (!field->device.length && new_time_ms < next_ms)
+            next_ms = new_time_ms;
+    }
     rest_until(failure || next_field < field_count ? 0 : next_ms);
     return next_field < field_count;
 }

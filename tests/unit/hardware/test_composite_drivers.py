@@ -74,6 +74,12 @@ def test_a_cover_pulses_only_if_the_door_is_at_the_other_end(garage):
     assert list(entities_of(door.request("GET /describe"))[0]) == ["cover/state", "binary_sensor/open"]
 
 
+def test_a_cover_publishes_a_command_at_once(garage):
+    door, _ = garage
+    door.send(OPEN)
+    assert door.events[-1]["readings"]["state"] == "opening"
+
+
 def test_a_cover_reports_why_its_opener_has_not_pulsed(garage):
     door, opener = garage
     opener.send({"action": "block", "rule": "beam"})
