@@ -343,6 +343,25 @@ NOINLINE static int is_own_name(Text text) {
     return text_is(text, name);
 }
 
+#ifndef CONTRACT_ACTIONS
+// Every node takes an event of this size.
+enum { LARGEST_EVENT_BYTES = 1024 };
+
+// Writes the event that tells subscribers to read the report. It includes the levels of the outputs if they
+// fit, because a pulse may have ended before that read.
+static void put_large_report_notice(void) {
+    out_length = 0;
+    put("{\"ok\":true,\"more\":true");
+#ifdef HAS_ANY_OUTPUT
+    const uint32_t bare_length = out_length;
+    put_output_state();
+    if (out_length >= LARGEST_EVENT_BYTES)
+        out_length = bare_length;
+#endif
+    put("}");
+}
+#endif
+
 // Sends the current reading, or the failure, on the Device's topic, and logs a change of health. Upstream's
 // subscribers take only small events. Returns whether the node has refused the event for now.
 static int publish(void) {
@@ -355,10 +374,8 @@ static int publish(void) {
         put_report(DEVICE_FAILURE, detail);
     while (out_length > K32_MAX_EVENT_BYTES && detail-- > BARE);
 #ifndef CONTRACT_ACTIONS
-    if (out_length > 1024) { // too large for some nodes, so subscribers are told to read the report
-        out_length = 0;
-        put("{\"ok\":true,\"more\":true}");
-    }
+    if (out_length > LARGEST_EVENT_BYTES)
+        put_large_report_notice();
 #endif
     return send_event() == K32_ERR_AGAIN;
 }

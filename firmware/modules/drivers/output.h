@@ -259,11 +259,6 @@ static void start_output(void) {
 }
 #endif
 
-static inline void bring_forward(int32_t *left_ms, uint32_t at_ms, uint32_t now_ms) {
-    if ((int32_t)(at_ms - now_ms) < *left_ms)
-        *left_ms = at_ms - now_ms;
-}
-
 // The time before which tick_output does nothing, unless the guards change.
 static inline uint64_t next_work_ms(const OutputState *output, uint32_t tick_ms) {
     const uint64_t now_ms = k32_time_ms();
@@ -273,13 +268,7 @@ static inline uint64_t next_work_ms(const OutputState *output, uint32_t tick_ms)
     const uint64_t off_at_ms = output->wish.off_at_ms;
     if (off_at_ms) // the early ticks begin one interval before it
         bring_forward(&left_ms, off_at_ms - tick_ms, now_ms);
-    if (output->wish.cause == REASON_HELD)
-        bring_forward(&left_ms, output->hold_until_ms, now_ms);
-    if (output->wish.is_wanted && !is_standing(output))
-        bring_forward(&left_ms, output->wait_until_ms, now_ms);
-    for (uint32_t i = 0; i <= MOST_GUARD_FILES; i++)
-        if (output->file_flags[i] & FILE_HAS_VERDICT)
-            bring_forward(&left_ms, output->verdict_until_ms[i], now_ms);
+    limit_to_expiries(&left_ms, output, now_ms);
     return left_ms > 0 ? now_ms + left_ms : 0;
 }
 

@@ -149,8 +149,11 @@ static int32_t write_command(CommandList *list) {
                 write_entry(list, entry);
     if (!list->refusal && !list->culprit)
         return list->is_waiting ? 202 : 200;
-    for (const CommandEntry *entry = list->entries; entry < end; entry++)
+    for (const CommandEntry *entry = list->entries; entry < end; entry++) {
+        if (entry->is_written && !entry->turns_off)
+            PUBLISH_COLLECTED();
         reduce_entry_to_off(list, entry);
+    }
     return list->result == WRITE_FAILED ? 503 : status_of_refusal(list->code);
 }
 

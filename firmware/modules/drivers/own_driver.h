@@ -4,6 +4,7 @@
 #define OWN_DRIVER_H
 
 #include "expiry.h"
+#include "idle.h"
 #ifdef HAS_ANY_OUTPUT
 #include "own_commands.h"
 #include "own_description.h"
@@ -23,7 +24,7 @@ static void put_readings(void) {}
 
 static struct {
     int64_t due_at_ms, measured_at_ms;
-    uint32_t interval_ms, max_age_ms;
+    uint32_t interval_ms, max_age_ms, may_rest;
 } sensing;
 
 static int has_physical_reading(void) {
@@ -46,6 +47,7 @@ static void start_sensing(int64_t now_ms) {
     const double default_s = has_physical_reading() ? default_max_age_ms(sensing.interval_ms) / 1000.0 : 0;
     sensing.max_age_ms = 1000 * real_setting("CONFIG_MAX_AGE_S", default_s, 0, 604800);
     sensing.measured_at_ms = now_ms;
+    sensing.may_rest = skips_ticks();
 #ifndef HAS_ANY_OUTPUT
     // In two pieces, because `check` takes a setting whose whole name is in the module for one that works.
     out_length = 0;
@@ -59,6 +61,31 @@ static void start_sensing(int64_t now_ms) {
 #endif
     if (is_misconfigured)
         k32_exit(1);
+}
+
+static int can_expire(void) {
+    return sensing.max_age_ms && (!failure || failure == no_reading);
+}
+
+// The time of the next measurement, or of the expiry of the readings if that is earlier.
+static int64_t next_sensing_ms(void) {
+    const int64_t due_ms = resume_at_ms ? resume_at_ms : sensing.due_at_ms;
+    const int64_t expiry_ms = sensing.measured_at_ms + sensing.max_age_ms;
+    return can_expire() && expiry_ms < due_ms ? expiry_ms : due_ms;
+}
+
+// Lets the node skip the early ticks in which nothing is due.
+static void rest_driver(void) {
+    enum { SHORTEST_REST_MS = 100, LONGEST_REST_MS = 3600000 };
+    const int64_t now_ms = k32_time_ms(), due_ms = next_sensing_ms();
+    if (due_ms < now_ms + SHORTEST_REST_MS)
+        return;
+    int32_t left_ms = due_ms - now_ms < LONGEST_REST_MS ? due_ms - now_ms : LONGEST_REST_MS;
+#ifdef HAS_ANY_OUTPUT
+    refresh_outputs(); // the node may have woken the driver for a change of its guards or of a claim
+    limit_to_outputs(&left_ms, now_ms);
+#endif
+    k32_idle_until(now_ms + left_ms);
 }
 
 K32_EXPORT("k32_tick") int32_t k32_tick(uint32_t argument) {
@@ -83,12 +110,15 @@ K32_EXPORT("k32_tick") int32_t k32_tick(uint32_t argument) {
 #endif
         }
     }
-    const int is_old = sensing.max_age_ms && now_ms - sensing.measured_at_ms >= sensing.max_age_ms;
-    if (is_old && (!failure || failure == no_reading)) {
+    if (can_expire() && now_ms - sensing.measured_at_ms >= sensing.max_age_ms) {
         failure = nothing_new;
         publish();
     }
-    return resume_at_ms ? TICK_AGAIN : next;
+    if (resume_at_ms)
+        next = TICK_AGAIN;
+    if (next == TICK_AGAIN && sensing.may_rest)
+        rest_driver();
+    return next;
 }
 
 #ifdef HAS_ANY_OUTPUT

@@ -185,6 +185,19 @@ static int tick_outputs(void) {
     return tick_parts(0);
 }
 
+// Shortens `left_ms` to the time until tick_outputs has work, unless the guards change.
+static void limit_to_outputs(int32_t *left_ms, uint32_t now_ms) {
+    if (HAS_FEATURES && output_features.is_unsaved)
+        *left_ms = 0;
+    for (const OutputPart *part = first_part; part; part = part->next) {
+        const OutputState *output = &part->state;
+        bring_forward(left_ms, output->update_at_ms ? output->update_at_ms : now_ms, now_ms);
+        if (output->wish.off_at_ms)
+            bring_forward(left_ms, output->wish.off_at_ms, now_ms);
+        limit_to_expiries(left_ms, output, now_ms);
+    }
+}
+
 static void refresh_outputs(void) {
     refresh_parts();
 }

@@ -24,7 +24,7 @@ _NAME = re.compile(r"[a-z]([a-z0-9-]{0,61}[a-z0-9])?")
 # A Device's name is part of its topic and of its pod's name.
 _DEVICE_NAME_LENGTH = min(ABI.limits["topic_bytes"] - len(NAMES.device_topic_prefix), 63 - len("-driver"))
 _DRIVER_HEADERS = (
-    *("include/answer.h", "include/request.h"),
+    *("include/answer.h", "include/idle.h", "include/request.h"),
     *("drivers/driver.h", "drivers/calibration.h", "drivers/sensor.h", "drivers/i2c_sensor.h"),
     *("drivers/own_driver.h", "drivers/own_output.h", "drivers/expiry.h", "drivers/json.h"),
     *("drivers/own_entities.h", "drivers/own_features.h", "drivers/own_settings.h"),

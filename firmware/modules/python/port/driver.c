@@ -1,6 +1,7 @@
 // The module _k32driver, which gives kube32.driver a timer and the output logic of the drivers in C.
 #include <string.h>
 
+#include "py/gc.h"
 #include "py/objlist.h"
 #include "py/objstr.h"
 #include "py/objtuple.h"
@@ -13,6 +14,8 @@
 #define NOINLINE __attribute__((noinline, unused))
 #define IS_DIMMABLE 1
 #define USAGE "send toggle, or set with valid members"
+#define PUBLISH_COLLECTED publish_writes
+static void publish_writes(void);
 #include "drivers/output_command.h"
 
 #include "drivers/expiry.h"
@@ -30,8 +33,8 @@ NOINLINE static void put(const char *text) {
 #include "drivers/output_words.h"
 
 // The functions of the library.
-enum { CALL_TICK, CALL_WRITE, CALL_CLAIM, CALL_PUBLISH };
-MP_REGISTER_ROOT_POINTER(mp_obj_t driver_calls[4]);
+enum { CALL_TICK, CALL_WRITE, CALL_CLAIM, CALL_COLLECT, CALL_PUBLISH };
+MP_REGISTER_ROOT_POINTER(mp_obj_t driver_calls[5]);
 #define CALLS MP_STATE_VM(driver_calls)
 
 // `owner` is its object in the library. `older` links the outputs on the heap, for the garbage collector.
@@ -47,6 +50,10 @@ MP_REGISTER_ROOT_POINTER(void *newest_output);
 MP_REGISTER_ROOT_POINTER(void *main_output);
 static int64_t library_due_ms;
 static uint32_t write_count;
+// A hash of DEVICE_GUARDS that is never 0, or 0 before the first check.
+static uint32_t guards_key;
+// `must_check_guards`: the node may have woken the pod for a change that concerns an output.
+static bool has_new_guards, must_check_guards, has_unpublished_write;
 
 NOINLINE void replace_heap_keeping_output(void (*replace)(void)) {
     PythonOutput kept;
@@ -60,13 +67,18 @@ NOINLINE void replace_heap_keeping_output(void (*replace)(void)) {
     }
 }
 
+// The outputs that have started. After a reload, the list is invalid until the library binds its functions.
+static OutputPart *started_parts(void) {
+    return CALLS[CALL_WRITE] ? first_part : NULL;
+}
+
 static mp_obj_t owner_of(const OutputPart *part) {
     return ((const PythonOutput *)part)->owner;
 }
 
 // None stands for the main output. The result is NULL if the output has not started.
 NOINLINE static OutputPart *find_part(mp_obj_t owner) {
-    OutputPart *part = CALLS[CALL_WRITE] ? first_part : NULL;
+    OutputPart *part = started_parts();
     while (part && (owner == mp_const_none ? part != MP_STATE_VM(main_output) : owner_of(part) != owner)) {
         part = part->next;
     }
@@ -100,6 +112,7 @@ static uint32_t write_level(OutputPart *part, uint32_t percent) {
                                   mp_obj_new_bool(percent == output->level)};
     output->level = percent;
     write_count++;
+    has_unpublished_write = true;
     return mp_obj_get_int(call_library(CALL_WRITE, arguments));
 }
 
@@ -109,9 +122,20 @@ static int claim_bus(OutputPart *part, int is_repetition) {
     return mp_obj_is_true(call_library(CALL_CLAIM, arguments));
 }
 
+// It only marks the report as new. One event then covers all outputs of a command, and delays none of them.
 static int publish_output(OutputPart *part) {
-    mp_call_function_1(CALLS[CALL_PUBLISH], owner_of(part));
+    mp_call_function_1(CALLS[CALL_COLLECT], owner_of(part));
     return 0;
+}
+
+// An exception such as MemoryError must not interrupt a command. The library's tick then tries again.
+NOINLINE static void publish_writes(void) {
+    nlr_buf_t handler;
+    if (has_unpublished_write && nlr_push(&handler) == 0) {
+        mp_call_function_1(CALLS[CALL_PUBLISH], owner_of(first_part));
+        nlr_pop();
+    }
+    has_unpublished_write = false;
 }
 
 static char *state_buffer(uint32_t bytes) {
@@ -123,33 +147,88 @@ static int64_t library_due(void) {
     return CALLS[CALL_TICK] && MP_STATE_VM(hooks)[HOOK_REQUEST] ? library_due_ms : NEVER;
 }
 
-int32_t guards_left_ms;
+// Returns 0 if the heap has no space for the text.
+static uint32_t hash_guards(void) {
+    static const char name[] = "DEVICE_GUARDS";
+    char first;
+    const int32_t length = k32_env_get(name, sizeof name - 1, &first, 0);
+    if (length <= 0 || length > MOST_GUARD_BYTES) {
+        return length << 1 | 1;
+    }
+    char *text = gc_alloc(length, 0);
+    if (!text) {
+        return 0;
+    }
+    k32_env_get(name, sizeof name - 1, text, length);
+    const uint32_t key = key_of_name(&(OutputName){text, length});
+    gc_free(text);
+    return key ? key : 1;
+}
+
+void look_for_new_guards(void) {
+    if (!started_parts()) {
+        return;
+    }
+    const uint32_t key = hash_guards();
+    has_new_guards |= !key || key != guards_key;
+    guards_key = key;
+    for (const OutputPart *part = first_part; part; part = part->next) {
+        must_check_guards |= has_new_guards || is_contested(&part->state);
+    }
+}
+
+int32_t expiry_left_ms;
 
 int64_t driver_due_ms(void) {
-    guards_left_ms = LONGEST_REST_MS;
+    expiry_left_ms = LONGEST_REST_MS;
     int64_t due_ms = library_due();
-    const int64_t now_ms = k32_time_ms();
-    for (const OutputPart *part = CALLS[CALL_WRITE] ? first_part : NULL; part; part = part->next) {
+    if (!started_parts()) {
+        return due_ms;
+    }
+    const uint32_t now_ms = k32_time_ms();
+    for (const OutputPart *part = first_part; part; part = part->next) {
         due_ms = MIN(due_ms, (int64_t)part->state.update_at_ms);
         if (part->state.wish.off_at_ms) {
             due_ms = MIN(due_ms, (int64_t)part->state.wish.off_at_ms);
         }
-        const int32_t age_ms = (uint16_t)(now_ms - part->state.guards_read_at_ms);
-        const int32_t left_ms = guards_period_ms(&part->state) - age_ms;
-        guards_left_ms = MIN(guards_left_ms, left_ms);
-        // The usual ticks are enough for the guards, so they ask for no early one.
-        if (age_ms >= TICK_MS / 2 && left_ms <= 0) {
-            due_ms = 0;
+        limit_to_expiries(&expiry_left_ms, &part->state, now_ms);
+    }
+    // The usual ticks are precise enough for an expiry, so it asks for no early tick.
+    return must_check_guards || expiry_left_ms <= 0 ? 0 : due_ms;
+}
+
+bool has_missed_limit(void) {
+    for (const OutputPart *part = started_parts(); part; part = part->next) {
+        const uint64_t off_at_ms = part->state.wish.off_at_ms;
+        if (off_at_ms && pins_of(part) && (uint64_t)k32_time_ms() >= off_at_ms) {
+            return true;
         }
     }
-    return due_ms;
+    return false;
+}
+
+void tick_outputs(const void *unused) {
+    (void)unused;
+    if (!started_parts()) {
+        return;
+    }
+    for (const OutputPart *part = first_part; part; part = part->next) {
+        end_shared_outputs(part); // reading the guards would end a missed limit without its shared pins
+    }
+    const bool must_check = must_check_guards;
+    must_check_guards = false;
+    for (OutputPart *part = first_part; part && must_check; part = part->next) {
+        if (has_new_guards || is_contested(&part->state)) {
+            read_guards(&part->state);
+        }
+    }
+    has_new_guards = false;
+    tick_parts(TICK_MS);
+    publish_writes();
 }
 
 void tick_driver(const void *unused) {
-    (void)unused;
-    if (CALLS[CALL_WRITE]) {
-        tick_parts(TICK_MS);
-    }
+    tick_outputs(unused);
     const int64_t now_ms = k32_time_ms();
     if (now_ms >= library_due()) {
         library_due_ms = now_ms + FAILURE_RETRY_MS; // in case that it raises an exception
@@ -185,14 +264,15 @@ static mp_obj_t max_age(mp_obj_t unit, mp_obj_t interval_ms) {
 }
 static MP_DEFINE_CONST_FUN_OBJ_2(max_age_obj, max_age);
 
-// bind(write, claim, publish) also forgets the outputs of the program before a reload.
+// bind(write, claim, collect, publish) also forgets the outputs of the program before a reload.
 static mp_obj_t bind_outputs(size_t count, const mp_obj_t *arguments) {
     memcpy(&CALLS[CALL_WRITE], arguments, count * sizeof *arguments);
     first_part = NULL;
     write_count = 0;
+    has_unpublished_write = false;
     return mp_const_none;
 }
-static MP_DEFINE_CONST_FUN_OBJ_VAR_BETWEEN(bind_outputs_obj, 3, 3, bind_outputs);
+static MP_DEFINE_CONST_FUN_OBJ_VAR_BETWEEN(bind_outputs_obj, 4, 4, bind_outputs);
 
 // The arguments of `start`. The brightness is None for a switch. With KEEPS_LEVEL, the first reading tells
 // the level, unless one is restored.
@@ -230,7 +310,9 @@ static mp_obj_t start_output(size_t count, const mp_obj_t *arguments) {
     if (!start_part(&created->part, name) && mp_obj_is_true(arguments[KEEPS_LEVEL])) {
         keep_level(&created->part);
     }
+    guards_key = 0;
     update(output);
+    has_unpublished_write = false; // the first level is published with the first reading
     return mp_const_none;
 }
 static MP_DEFINE_CONST_FUN_OBJ_VAR(start_output_obj, START_ARGUMENTS, start_output);
@@ -301,6 +383,7 @@ static mp_obj_t send_command(mp_obj_t entries, mp_obj_t refusal) {
     }
     check_command(&list);
     mp_obj_t result[] = {MP_OBJ_NEW_SMALL_INT(write_command(&list)), mp_const_none};
+    publish_writes();
     if (list.refusal == refused_by_state) {
         result[1] = words_of(WORDS_REFUSAL, list.refuser, list.code);
     } else if (list.refusal) {
@@ -394,7 +477,7 @@ static MP_DEFINE_CONST_FUN_OBJ_2(add_control_obj, add_control);
 static mp_obj_t longest_wait(mp_obj_t most) {
     enum { MARGIN_MS = 150 };
     mp_int_t ms = mp_obj_get_int(most);
-    for (const OutputPart *part = CALLS[CALL_WRITE] ? first_part : NULL; part; part = part->next) {
+    for (const OutputPart *part = started_parts(); part; part = part->next) {
         const int32_t left_ms = left_ms_of(&part->state);
         if (left_ms) {
             ms = MIN(ms, left_ms - MARGIN_MS);

@@ -69,15 +69,20 @@ void print_briefly(const mp_print_t *print, mp_obj_t exception) {
     mp_obj_print_helper(&(mp_print_t){&brief, write_brief}, exception, PRINT_EXC);
 }
 
+int32_t summary_left_ms(void) {
+    if (!MP_STATE_VM(last_failure) || now_s() - failures.failed_s > REMINDING_S) {
+        return LONGEST_REST_MS;
+    }
+    const uint32_t pause_s = failures.has_news ? failures.pause_s : LONGEST_PAUSE_S;
+    const int64_t left_ms = 1000ll * (failures.reported_s + pause_s) - k32_time_ms();
+    return MAX(left_ms, 0);
+}
+
 void summarize_failures(void) {
-    if (!MP_STATE_VM(last_failure)) {
+    if (summary_left_ms()) {
         return;
     }
     const uint32_t now = now_s(), age = now - failures.failed_s;
-    const uint32_t pause = failures.has_news ? failures.pause_s : LONGEST_PAUSE_S;
-    if (now - failures.reported_s < pause || age > REMINDING_S) {
-        return;
-    }
     failures.reported_s = now;
     failures.pause_s = MIN(LONGEST_PAUSE_S, MAX(SHORTEST_PAUSE_S, 2 * failures.pause_s));
     failures.has_news = false;

@@ -24,8 +24,6 @@ enum {
     // As in _async_routes.py. A migration waits only 10 s for a request.
     ROUTE_WAIT_MS = 8000,
     REPL_ID_CHARS = 8,
-    // Between two looks at whether failures must be reported.
-    SUMMARY_MS = 1000,
     // The node's write limit allows the largest saved state within 30 s.
     SAVE_RETRY_MS = 500,
     SAVE_ATTEMPTS = 70,
@@ -43,6 +41,9 @@ static uint32_t memory_end;
 static char program_id[PROGRAM_ID_CHARS], repl_id[REPL_ID_CHARS];
 static uint16_t files_checked_ms = -TICK_MS; // the clock's low bits
 static uint8_t stage;
+// Whether the last call has let the node skip ticks, and whether the last hook has only read a driver's
+// state.
+static bool is_resting, has_only_read;
 
 // What an uncaught exception does, unless it is SystemExit.
 typedef enum { IS_LOGGED, IS_COUNTED, IS_FATAL } Severity;
@@ -359,7 +360,7 @@ static void await_route(const mp_obj_list_t *outcome) {
 
 // The body reuses the buffer, because a large request would not fit twice. A hook returns 404 if no handler
 // takes the message, and 405 if a route has its path but not its method. For an async route it returns a
-// list.
+// list. The hook of kube32.driver returns True for a GET, whose response changes only in a later call.
 static void deliver(const void *argument) {
     const Message *message = argument;
     const mp_obj_t head = mp_obj_new_bytes((const byte *)message->head, message->head_length);
@@ -375,6 +376,7 @@ static void deliver(const void *argument) {
         const mp_obj_t hook = MP_STATE_VM(hooks)[message->hook];
         result = hook ? mp_call_function_2(hook, head, content) : not_found;
     } while (is_event && result == not_found && await_subscription(deadline_ms));
+    has_only_read = result == mp_const_true;
     if (!is_event && result == not_found) {
         refuse(404, MP_ERROR_TEXT("Not Found\n"));
     } else if (result == MP_OBJ_NEW_SMALL_INT(405)) {
@@ -389,13 +391,44 @@ static void call_hook(const void *hook) {
 }
 
 static bool run_handler(void (*work)(const void *), const void *argument) {
+    is_resting = has_only_read = false;
     begin_call(SLICE_MS);
     const bool is_ok = guarded(work, argument, IS_COUNTED);
     wake_threads();
     return is_ok;
 }
 
+// When the next thread, timer or output is due.
+static int64_t next_due_ms(void) {
+    const int64_t timers_due_ms = MIN(timer_due_ms[TIMER_HANDLER], timer_due_ms[TIMER_CALLBACK]);
+    const int64_t driver_ms = driver_due_ms(), own_due_ms = MIN(driver_ms, due_ms(THREAD_JOB));
+    const int64_t others_due_ms = is_job_holding() ? NEVER : MIN(due_ms(THREAD_MAIN), timers_due_ms);
+    return MIN(others_due_ms, own_due_ms);
+}
+
+// Lets the node skip the ticks in which nothing is due. The early ticks begin one interval before `due`.
+static void rest(int64_t due, int64_t now) {
+    const int32_t left_ms = due <= now ? 0 : MIN(due - now, LONGEST_REST_MS);
+    const int32_t summary_ms = summary_left_ms();
+    int32_t rest_ms = left_ms < TICK_MS ? left_ms : left_ms - (TICK_MS - 1);
+    rest_ms = MIN(rest_ms, MIN(expiry_left_ms, summary_ms));
+    idle_until((uint32_t)now + rest_ms);
+    is_resting = true;
+}
+
+// A request ends the rest, and cannot ask for early ticks.
+static void resume_rest(void) {
+    const int64_t due = next_due_ms(), now = k32_time_ms();
+    if (due >= now + TICK_MS) {
+        rest(due, now);
+    }
+}
+
 K32_EXPORT("k32_handle") int32_t k32_handle(const char *request, uint32_t length) {
+    if (has_missed_limit()) { // otherwise a new "on" would hide that the output was off
+        run_handler(tick_outputs, NULL);
+    }
+    const bool was_resting = is_resting;
     size_t at = 0;
     while (at < length && !(request[at] == '\n' && request[at + 1] == '\n')) {
         at++;
@@ -406,6 +439,8 @@ K32_EXPORT("k32_handle") int32_t k32_handle(const char *request, uint32_t length
         refuse(404, MP_ERROR_TEXT("The program has no @route\n"));
     } else if (!run_handler(deliver, &message)) {
         respond(500, MP_ERROR_TEXT("Internal Server Error\n"));
+    } else if (was_resting && has_only_read) {
+        resume_rest();
     }
     k32_resp_end();
     return 0;
@@ -515,10 +550,7 @@ static int64_t run_due(void) {
         resume_if_due(THREAD_JOB, 0); // one that has just been spawned
     }
     tick_callbacks(); // those that have waited for the code above
-    const int64_t timers_due_ms = MIN(timer_due_ms[TIMER_HANDLER], timer_due_ms[TIMER_CALLBACK]);
-    const int64_t own_due_ms = MIN(driver_due_ms(), due_ms(THREAD_JOB));
-    const int64_t others_due_ms = is_job_holding() ? NEVER : MIN(due_ms(THREAD_MAIN), timers_due_ms);
-    return MIN(others_due_ms, own_due_ms);
+    return next_due_ms();
 }
 
 K32_EXPORT("k32_tick") int32_t k32_tick(uint32_t unused) {
@@ -529,18 +561,17 @@ K32_EXPORT("k32_tick") int32_t k32_tick(uint32_t unused) {
         files_checked_ms = now;
         flush_old_line(0);
         check_files();
+        look_for_new_guards();
         guarded(summarize, NULL, IS_LOGGED);
     }
     const int64_t due = run_due(), end = k32_time_ms();
-    const int32_t left_ms = due <= end ? 0 : MIN(due - end, LONGEST_REST_MS);
     // A tick that has not checked the files may have come for them. Each tick also ends a wait for sockets.
-    if (checks_files && !uses_sockets() && !has_unfinished_line()) {
-        // The early ticks begin one interval before the time.
-        int32_t rest_ms = left_ms < TICK_MS ? left_ms : left_ms - (TICK_MS - 1);
-        rest_ms = MIN(rest_ms, MP_STATE_VM(last_failure) ? MIN(guards_left_ms, SUMMARY_MS) : guards_left_ms);
-        idle_until((uint32_t)end + rest_ms);
+    const bool awaits_sockets = uses_sockets() && has_wakeable_thread();
+    is_resting = false;
+    if (checks_files && !awaits_sockets && !has_unfinished_line()) {
+        rest(due, end);
     }
-    return left_ms < TICK_MS;
+    return due < end + TICK_MS;
 }
 
 // The build replaces this body with one that sets the stack pointer.

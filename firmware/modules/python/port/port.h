@@ -109,14 +109,23 @@ void print_briefly(const mp_print_t *print, mp_obj_t exception);
 void note_failure(mp_obj_t exception);
 // Logs the last failure again, if that is due.
 void summarize_failures(void);
+// The time until that function has work, which is at most LONGEST_REST_MS.
+int32_t summary_left_ms(void);
 
 // --- driver.c
 
 enum { TICK_MS = 100 }; // as in model/python_pods.py
 int64_t driver_due_ms(void);
-// That function sets this to the time for which the guards of its outputs need no tick.
-extern int32_t guards_left_ms;
+// That function sets this to the time until a hold, a verdict or the wait for an interlock expires.
+extern int32_t expiry_left_ms;
 enum { LONGEST_REST_MS = 3600000 };
+// Makes the driver due if its guards have changed, or if another member's claim can change an output.
+void look_for_new_guards(void);
+// Whether the node has ended a time limit on a pin, and the driver has not yet noticed that.
+bool has_missed_limit(void);
+// Brings the outputs up to date and publishes their changes.
+void tick_outputs(const void *unused);
+// Does the same, and runs the library's tick if that is due.
 void tick_driver(const void *unused);
 // Saves the levels of outputs that have met the node's write limit.
 void save_driver_levels(const void *unused);
@@ -227,6 +236,8 @@ void block_without_callbacks(mp_int_t ms);
 void pod_sleep(mp_int_t ms, bool is_wakeable);
 // Waits until a socket may have become ready, but at most for a time. A negative time is endless.
 void wait_for_sockets(mp_int_t ms);
+// Whether wake_threads would end the wait of a thread.
+bool has_wakeable_thread(void);
 // The same for an HTTP call that has given K32_ERR_AGAIN.
 void wait_for_call(uint32_t id);
 void wake_threads(void);

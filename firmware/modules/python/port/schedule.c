@@ -432,6 +432,10 @@ void wait_for_call(uint32_t id) {
     request_check();
 }
 
+bool has_wakeable_thread(void) {
+    return threads[THREAD_MAIN].is_wakeable || threads[THREAD_JOB].is_wakeable;
+}
+
 // A handler may have scheduled an asyncio task.
 void wake_threads(void) {
     has_wake_up = true;

@@ -67,6 +67,13 @@ def tick(wait_ms: int = 0) -> None:
             last_error = "no new reading has arrived: check the part, or raise max-age-s"
             failures, has_news = _ATTEMPTS, True
             print(last_error)
+    publish()
+    _k32driver.set_timer(tick, _EVENT_RETRY_MS if has_news else max(0, next_ms - _k32.uptime_ms()))
+
+
+def publish() -> None:
+    """Publishes the report if it is new. `has_news` stays set if the node refuses the event."""
+    global has_news
     if has_news:
         topic, report = _getenv("DEVICE_TOPIC"), report_now()
         try:
@@ -75,7 +82,6 @@ def tick(wait_ms: int = 0) -> None:
                 raise OSError
         except OSError:  # too large, so subscribers are told to read the report
             has_news = _k32.publish(topic, to_json({"ok": report["ok"], "more": True})) is None
-    _k32driver.set_timer(tick, _EVENT_RETRY_MS if has_news else max(0, next_ms - _k32.uptime_ms()))
 
 
 def _max_age_ms(interval_ms: int) -> int:
@@ -115,7 +121,8 @@ def report_now(refusal: str = "") -> dict:
     return report
 
 
-def handle(head: bytes, body: bytes) -> None:
+def handle(head: bytes, body: bytes) -> bool | None:
+    """Responds to a request. Returns True for a GET of the report, after which port/pod.c keeps resting."""
     method, target = head.split(None, 2)[:2]
     path, own = target.partition(b"?")[0].strip(b"/"), device_name.encode()
     if path == own or path.startswith(own + b"/"):  # an Ingress does not remove its prefix
@@ -124,12 +131,12 @@ def handle(head: bytes, body: bytes) -> None:
         any_output.start()
     if path == b"describe":
         _describe()
-        return
+        return None
     if path == b"metrics":
         from kube32._driver_metrics import serve
 
         serve(sys.modules[__name__])
-        return
+        return None
     status, refusal = 0, ""
     if path:
         status, refusal = 404, "no such path"
@@ -154,6 +161,7 @@ def handle(head: bytes, body: bytes) -> None:
     text = to_json(report)
     _k32.resp_begin(status or 200, "application/json")
     _k32.resp_write(text)
+    return method == b"GET"
 
 
 def _checked(values: dict) -> dict:

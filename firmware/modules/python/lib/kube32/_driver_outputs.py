@@ -137,7 +137,8 @@ def _control_of(output: Output) -> dict:
     return control
 
 
-def _handle(driver: ModuleType, head: bytes, body: bytes) -> None:
+def _handle(driver: ModuleType, head: bytes, body: bytes) -> bool | None:
+    """As the driver's `handle`."""
     method, target = head.split(None, 2)[:2]
     for name, output in driver.outputs_by_name.items():
         if name != "on" and target.partition(b"?")[0] == b"/outputs/" + name:
@@ -145,8 +146,8 @@ def _handle(driver: ModuleType, head: bytes, body: bytes) -> None:
             status, report = output.serve(method, body)
             _k32.resp_begin(status, "application/json")
             _k32.resp_write(driver.to_json(report))
-            return
-    driver.handle(head, body)
+            return method == b"GET"
+    return driver.handle(head, body)
 
 
 def declare(

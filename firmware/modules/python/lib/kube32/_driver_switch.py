@@ -150,6 +150,7 @@ class Output:
         return result or _DONE
 
     def publish(self) -> None:
+        """Marks the report as new. port/driver.c has it published once the levels are written."""
         self.driver.has_news = True
         _k32driver.set_timer(self.driver.tick, 0)
 
@@ -245,4 +246,6 @@ def carry_out(name: str, entries: list[tuple], members: dict, refusal: str | Non
     return status, cause.error if isinstance(cause, Output) else cause or ""
 
 
-_k32driver.bind(Output.write, Output.claim, lambda output: output.publish())
+_k32driver.bind(
+    Output.write, Output.claim, lambda output: output.publish(), lambda output: output.driver.publish()
+)
