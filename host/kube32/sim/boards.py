@@ -8,6 +8,7 @@ import subprocess
 import sys
 from collections.abc import Mapping
 from dataclasses import dataclass
+from functools import lru_cache
 from pathlib import Path
 
 from kube32 import system
@@ -184,13 +185,29 @@ def _built(board: str, folder: str, *, fresh: bool) -> Path:
     return found
 
 
-def _prebuilt(board: str = "") -> firmware_image.FirmwareImage:
-    """The k32node that KUBE32_K32NODE names. It may have the heap of `board`, but of no other. Raises UserError."""
+def named_image() -> firmware_image.FirmwareImage:
+    """The file that KUBE32_K32NODE names. It is read again only when it has changed. Raises UserError."""
     path = Path(os.environ[PROGRAM_VARIABLE]).expanduser().absolute()
     try:
-        image = firmware_image.read(path)
+        status = path.stat()
+        stamp = (status.st_ino, status.st_ctime_ns, status.st_size)
+    except OSError:  # the reader reports it
+        stamp = None
+    try:
+        return _read_image(path, stamp)
     except UserError as error:
         raise UserError(f"{PROGRAM_VARIABLE}: {error}") from None
+
+
+@lru_cache(maxsize=1)
+def _read_image(path: Path, _stamp: object) -> firmware_image.FirmwareImage:
+    return firmware_image.read(path)
+
+
+def _prebuilt(board: str = "") -> firmware_image.FirmwareImage:
+    """The k32node that KUBE32_K32NODE names. It may have the heap of `board`, but of no other. Raises UserError."""
+    image = named_image()
+    path = image.path
     has_board_heap = image.kind != _THIS_MACHINE
     if has_board_heap and not _I386_ELF.match(image.content):
         raise UserError(f"{PROGRAM_VARIABLE}: {path} is firmware for {image.kind}, not a k32node for Linux")

@@ -16,6 +16,7 @@ from kube32.contract import CONSTANTS, Limits, limits_for
 from kube32.formats.k32l import Geometry
 from kube32.formats.times import clock_is_set
 from kube32.sim.options import SimOptions
+from kube32.sim.temporary_limits import shortened
 from kube32.store.flash import FileFlash, FlashError
 from kube32.store.journal import Journal, open_log
 from kube32.store.recovery import LogUnreadable
@@ -36,7 +37,8 @@ _STARTS = {
 def limits_of(options: SimOptions) -> Limits:
     """The limits of the profile, with those of the journal that is wanted."""
     limits = control_plane_limits(limits_for(options.profile), options.psram_bytes)
-    return limits.replace(**_journal_numbers(_journal_profile(options)))
+    limits = limits.replace(**_journal_numbers(_journal_profile(options)))
+    return limits if options.enable_flash else shortened(limits)
 
 
 def _journal_profile(options: SimOptions) -> str:

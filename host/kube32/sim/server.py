@@ -1,5 +1,6 @@
 """python -m kube32.sim.server: the fork server for temporary clusters and nodes (docs/internals/testing.md)."""
 
+import os
 from collections.abc import Sequence
 from functools import cache
 from importlib import import_module
@@ -7,6 +8,7 @@ from importlib import import_module
 from kube32.system import virtual_time
 
 _SIMULATOR_MODULES = (
+    "cryptography.hazmat.backends.openssl",
     "encodings.idna",
     "kube32.boards.capacity.needs",
     "kube32.boards.capacity.offers",
@@ -15,14 +17,21 @@ _SIMULATOR_MODULES = (
     "kube32.sim.worker",
     "kube32.system.virtual_time.node",
 )
+_DEPLOYED_KINDS = ("ConfigMap", "Deployment", "Device", "Event", "Node", "Pod", "Service")
 
 
 def _preload(command: Sequence[str]) -> None:
     """A run that has only `k32node` does not pay for the simulator's modules."""
     import_module("kube32.sim.command")
+    from kube32.sim import boards
+
     module, *arguments = command
-    if module == "kube32.sim" and _starts_simulator(arguments):
+    if module != "kube32.sim":
+        return
+    if _starts_simulator(arguments):
         _load_simulator()
+    if os.environ.get(boards.PROGRAM_VARIABLE) and not {"--board", "--control-plane"}.isdisjoint(arguments):
+        boards.named_image()
 
 
 def _starts_simulator(arguments: Sequence[str]) -> bool:
@@ -33,16 +42,22 @@ def _starts_simulator(arguments: Sequence[str]) -> bool:
 
 @cache
 def _load_simulator() -> None:
+    """It also fills the caches that every control plane would build from the contract."""
+    from importlib.metadata import version
+
+    from kube32.api.apply.nodes import of_kind
+
     for name in _SIMULATOR_MODULES:
         import_module(name)
+    for kind in _DEPLOYED_KINDS:
+        of_kind(kind)
+    version("wasmtime")  # the first call imports a parser
 
 
 def _main() -> None:
     virtual_time.prepare()
-    from kube32.client.quick_import import collect_seldom
     from kube32.system.forks.server import serve
 
-    collect_seldom()
     serve(_preload)
 
 

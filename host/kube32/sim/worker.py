@@ -28,6 +28,7 @@ from kube32.sim.options import Seat, SimOptions
 from kube32.sim.pod_port import pod_port
 from kube32.sim.process import StopSignal, write_ready_file
 from kube32.sim.stopping import hand_in, leave, saving_pods
+from kube32.sim.temporary_limits import shortened
 from kube32.sim.whereabouts import ControlPlaneAddress, follow, settle
 from kube32.wasm import Engine
 
@@ -41,7 +42,7 @@ _Issued = dict[str, credentials.WorkerCredentials]
 
 async def run_worker(options: SimOptions, offers: list[Offer]) -> int:
     """Joins the cluster of --join or --kubeconfig with all nodes and runs them until a signal. Returns an exit code."""
-    limits = limits_for(options.profile)
+    limits = shortened(limits_for(options.profile))
     access = await _access(options)
     control_plane = ControlPlaneAddress(access.server)
     first = options.seats[0]

@@ -40,6 +40,7 @@ class TemporaryCluster(Temporary):
     async def __aenter__(self) -> Self:
         await super().__aenter__()
         self._clock_file, self._mocks_file = self._folder / "clock.txt", self._folder / "mocks.json"
+        self._environment["KUBE32_TEST_CLUSTER"] = "1"
         self._environment["KUBE32_POD_CLOCK"] = str(self._clock_file)
         self._environment["KUBE32_MOCKS"] = str(self._mocks_file)
         pin_file, self.time.hold_file = self._folder / "pins.txt", self._folder / "hold"

@@ -36,6 +36,7 @@ DESCRIPTIONS = {
     "KUBE32_CHIP": "For tests: a file through which `k32node` models a chip's crashes, hangs, Wi-Fi and pins.",
     "KUBE32_PIN_HISTORY": "For tests: a file to which simulated boards append each change of an output pin.",
     "KUBE32_POWER_CUT": "For tests: `k32node` dies in the flash operation with this number, counted from SIGUSR1.",
+    "KUBE32_TEST_CLUSTER": "Internal: set by `kube32-cli test`. A simulator then stores at most 8 MiB of objects.",
     "KUBE32_TRIAL_MS": "For tests: `k32node`'s OTA verification period and deadline, such as `1500 12000`.",
     "KUBE32_HOLD_PODS": "Internal: no container starts while this file exists, so that a test can set the inputs.",
     "KUBE32_STEADY_CLUSTER": "Internal: a test cannot lose a node, so the nodes may lengthen the cluster's timers.",

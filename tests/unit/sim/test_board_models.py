@@ -49,6 +49,18 @@ def test_a_prebuilt_program_with_a_heap_runs_only_its_own_board(monkeypatch):
             other()
 
 
+def test_a_named_program_is_read_again_only_when_it_changes(tmp_path, monkeypatch):
+    program = tmp_path / "k32node"
+    program.write_bytes(b"K32_FIRMWARE:kind=native;version=v0.9.0;")
+    monkeypatch.setenv(boards.PROGRAM_VARIABLE, str(program))
+    assert boards.named_image() is boards.named_image()
+    program.write_bytes(b"K32_FIRMWARE:kind=native;version=v0.10.0;")
+    assert boards.named_image().version == "v0.10.0"
+    program.unlink()
+    with pytest.raises(UserError, match=r"KUBE32_K32NODE: .*cannot be read"):
+        boards.named_image()
+
+
 def test_without_any_build_the_start_fails(builds):
     builds.clear()
     with pytest.raises(UserError, match="the firmware for this machine cannot be built"):

@@ -65,6 +65,16 @@ def test_the_flags_choose_the_journal(tmp_path: Path, profile: str, flash: bool,
     assert objects(wanted) == 1
 
 
+def test_the_cluster_of_a_test_has_a_smaller_journal_and_a_shorter_speed_probe(tmp_path, monkeypatch):
+    monkeypatch.setenv("KUBE32_TEST_CLUSTER", "1")
+    wanted = options(tmp_path)
+    assert (objects(wanted, put=True), objects(wanted)) == (0, 1)
+    assert (tmp_path / JOURNAL).stat().st_size == 16 * MIB
+    assert limits_of(wanted).journal_live_bytes == 8 * MIB
+    assert limits_of(wanted).interp_mops_ms < limits_for("laptop").interp_mops_ms
+    assert limits_of(wanted).store_value_bytes == limits_for("laptop").store_value_bytes
+
+
 @pytest.mark.parametrize(("made", "taken"), [("board", "sim"), ("sim", "board"), ("sim", "board-psram")])
 def test_a_boards_journal_is_taken_in_its_size(tmp_path: Path, made: str, taken: str) -> None:
     objects(options(tmp_path, made, enable_flash=True), put=True)

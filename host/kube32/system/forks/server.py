@@ -28,6 +28,7 @@ _PACKET_BYTES = 1 << 18  # more than Linux lets a client send by default
 def serve(preload: Callable[[Sequence[str]], None]) -> None:
     """Serves until the client exits. `preload` gets each request's module and arguments, and imports what they need."""
     if sys.platform == "linux":
+        gc.disable()  # imports leave almost no garbage
         signal.signal(signal.SIGCHLD, _reap)
         requests = socket.socket(fileno=os.dup(0))
         while (received := socket.recv_fds(requests, _PACKET_BYTES, 3))[0]:
@@ -80,5 +81,6 @@ def _signal_orphan(status: socket.socket, pid: int, number: int) -> None:
 
 
 def _run_module(module: str, *arguments: str) -> None:
+    gc.enable()
     sys.argv = [module, *arguments]
     runpy.run_module(module, run_name="__main__", alter_sys=True)
