@@ -1,7 +1,6 @@
 """Creates a workload's PVCs and has them bound before its pod exists, so that the pod need not wait for them."""
 
 import asyncio
-import time
 from contextlib import suppress
 
 from kube32.client.api import ApiError
@@ -12,6 +11,7 @@ from kube32.deploy.change import Change
 from kube32.model.objects import name_of, namespace_of
 from kube32.operations import objects
 from kube32.project import manifests
+from kube32.system.loop import loop_time
 
 _KIND = "PersistentVolumeClaim"
 _BINDING_S = 3
@@ -37,8 +37,8 @@ async def _prepare(cluster: Cluster, change: Change, namespace: str, name: str) 
     await client.patch(
         _KIND, name, {"metadata": {"annotations": {NAMES.ann_selected_node: change.node}}}, namespace
     )
-    deadline = time.monotonic() + _BINDING_S
+    deadline = loop_time() + _BINDING_S
     while not facts.is_bound(await client.get(_KIND, name, namespace)):
-        if time.monotonic() > deadline:
+        if loop_time() > deadline:
             return
         await asyncio.sleep(objects.POLL_S)

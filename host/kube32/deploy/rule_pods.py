@@ -1,7 +1,6 @@
 """Starts, updates and stops the pod of a rules file (docs/guide/rules.md)."""
 
 import asyncio
-import time
 from collections.abc import Callable
 from contextlib import suppress
 from http import HTTPStatus
@@ -30,6 +29,7 @@ from kube32.rules import LABEL, Compiled, pod_name
 from kube32.rules.model import RuleSet
 from kube32.rules.objects import PROGRAM_ANNOTATION, is_outdated, unresolved
 from kube32.rules.program import encode, id_of
+from kube32.system.loop import loop_time
 
 _START_S, _UPDATE_S, _POLL_S = 60, 15, 0.05
 
@@ -123,7 +123,7 @@ async def _delete_pod(cluster: Cluster, name: str, *, releases_outputs: bool) ->
     if await _part(cluster, "ConfigMap", name):  # otherwise the control plane would replace the pod
         patch = {"data": {NAMES.rules_spec_key: None}}
         await cluster.client.patch("ConfigMap", pod_name(name), patch, cluster.namespace)
-    deadline = time.monotonic() + _START_S
+    deadline = loop_time() + _START_S
     while pod := await _part(cluster, "Pod", name):
         if not is_deleting(pod):
             # Without rules, it turns off what it holds. Otherwise the outputs' time limits do.
@@ -131,7 +131,7 @@ async def _delete_pod(cluster: Cluster, name: str, *, releases_outputs: bool) ->
                 if releases_outputs:
                     await remote.load(cluster.client, pod, encode(RuleSet(name), {}))
             await cluster.client.delete("Pod", name_of(pod), cluster.namespace)
-        if time.monotonic() > deadline:
+        if loop_time() > deadline:
             raise UserError(
                 f"node {node_of(pod)} has not confirmed the end of pod {name_of(pod)}, so its rules may still run; "
                 "repeat the command when the node is back, or remove the node",
@@ -142,7 +142,7 @@ async def _delete_pod(cluster: Cluster, name: str, *, releases_outputs: bool) ->
 
 async def _running(cluster: Cluster, compiled: Compiled, timeout_s: float) -> Obj:
     """Sends the program to a pod that has another. Returns the module's status once it has evaluated it."""
-    deadline, cause = time.monotonic() + timeout_s, "its pod is not ready"
+    deadline, cause = loop_time() + timeout_s, "its pod is not ready"
     while True:
         pod = await cluster.found("Pod", name_of(compiled.pod)) or {}  # a migration replaces it
         if pod and annotation(pod, PROGRAM_ANNOTATION) != annotation(compiled.pod, PROGRAM_ANNOTATION):
@@ -160,6 +160,6 @@ async def _running(cluster: Cluster, compiled: Compiled, timeout_s: float) -> Ob
                 if isinstance(error, ApiError) and error.code == HTTPStatus.UNAUTHORIZED:
                     raise
                 cause = str(error) or "its node is not responding"
-        if is_hopeless or time.monotonic() > deadline:
+        if is_hopeless or loop_time() > deadline:
             raise UserError(f"rules/{compiled.rule_set.name} was saved, but is not in effect: {cause}", 1)
         await asyncio.sleep(_POLL_S)

@@ -4,13 +4,13 @@ Its pod is Ready as soon as the program first waits, which is before its outputs
 set up its part. A main loop never ends, so the end of the program is no criterion either.
 """
 
-import time
 from http import HTTPStatus
 
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.devices import RemoteDevice
 from kube32.console.findings import Findings
 from kube32.model.objects import Obj, name_of, spec_of, status_of, uid_of
+from kube32.system.loop import loop_time
 
 _STABLE_S = 1.0
 _DECLARATION_S = 5.0  # a driver need not declare anything, and the user may lack the permission to ask
@@ -37,7 +37,7 @@ class DriverStart:
         is_established = self._was_running and not _restart_count(pod)
         if is_established or "python" not in spec_of(self._device):
             return True
-        now, run = time.monotonic(), (uid_of(pod), _restart_count(pod))
+        now, run = loop_time(), (uid_of(pod), _restart_count(pod))
         if run != self._run:
             self._run, self._ready_at, self._declared_at = run, now, None
         if self._declared_at is not None and now - self._declared_at < _STABLE_S:
@@ -46,7 +46,7 @@ class DriverStart:
         if has_declared and self._declared_at is not None:
             return True
         if has_declared:
-            self._declared_at = time.monotonic()
+            self._declared_at = loop_time()
             return False
         is_overdue = now - (self._declared_at or self._ready_at) >= _DECLARATION_S
         if is_overdue and has_declared is None:

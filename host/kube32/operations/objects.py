@@ -1,7 +1,6 @@
 """Names, prints and applies single objects as kubectl does."""
 
 import asyncio
-import time
 
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
@@ -11,6 +10,7 @@ from kube32.console.output import print_json
 from kube32.contract import Resource, resource_of
 from kube32.formats import yaml_io
 from kube32.model.objects import Obj, name_of, namespace_of, node_of, spec_of, uid_of
+from kube32.system.loop import loop_time
 
 MANAGER = "kube32-cli"
 RECREATE = {"type": "Recreate"}
@@ -117,10 +117,10 @@ def outcome(before: Obj, after: Obj) -> str:
 
 async def wait_until_gone(cluster: Cluster, pods: list[Obj]) -> None:
     """Returns when the pods' pins, slots and memory are free. Raises UserError."""
-    deadline = time.monotonic() + _STOP_S
+    deadline = loop_time() + _STOP_S
     for pod in pods:
         while uid_of(await stored(cluster, pod)) == uid_of(pod):
-            if time.monotonic() > deadline:
+            if loop_time() > deadline:
                 raise UserError(
                     f"node {node_of(pod)} has not confirmed that pod {name_of(pod)} has stopped", 1
                 )

@@ -3,7 +3,6 @@
 import ast
 import asyncio
 import secrets
-import time
 import warnings
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
@@ -13,6 +12,7 @@ from kube32.client.cluster import Cluster
 from kube32.console.errors import UserError
 from kube32.contract import NAMES, resource_of
 from kube32.model.objects import Obj, is_deleting, labels_of, name_of, spec_of, status_of
+from kube32.system.loop import loop_time
 
 _POLL_S = 0.05
 _TIMEOUT_S = 30
@@ -101,8 +101,8 @@ async def output_of(cluster: Cluster, pod: Obj, number: str) -> list[str]:
     """What the pod logs between the two lines that name this input."""
     path = resource_of("Pod").object_path(cluster.namespace, name_of(pod), "log")
     first, last = f"[python] input {number}", f"[python] end of input {number}"
-    deadline = time.monotonic() + _TIMEOUT_S
-    while time.monotonic() < deadline:
+    deadline = loop_time() + _TIMEOUT_S
+    while loop_time() < deadline:
         await asyncio.sleep(_POLL_S)
         async with await cluster.client.raw("GET", path, query={"tailLines": "500"}) as response:
             await cluster.client.check(response)

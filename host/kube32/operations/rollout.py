@@ -4,7 +4,6 @@ import asyncio
 import math
 import re
 import sys
-import time
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
 
@@ -15,6 +14,7 @@ from kube32.contract import CONSTANTS, text
 from kube32.model.objects import Obj, condition, is_deleting, is_true, labels_of, node_of, status_of
 from kube32.model.template_hash import template_hash
 from kube32.operations.driver_start import DriverStart
+from kube32.system.loop import loop_time
 
 _PATIENCE_S = 60
 _POLL_S = 0.1
@@ -56,7 +56,7 @@ async def wait(
 
     `memory_advice` is added if they lack memory. Raises UserError when they cannot start, or take long.
     """
-    lacking_since = refused_since = time.monotonic()
+    lacking_since = refused_since = loop_time()
     first_refusal: str | None = None
 
     async def look() -> list[tuple[str, str]] | None:
@@ -68,10 +68,10 @@ async def wait(
         if first_refusal is None:
             first_refusal = refusal
         if refusal != first_refusal and first_refusal:  # the controller has tried again
-            first_refusal, refused_since = "", time.monotonic()
+            first_refusal, refused_since = "", loop_time()
         if not refusal or await _has_stopping_pods(cluster):
-            refused_since = time.monotonic()
-        elif time.monotonic() - refused_since > (RETRIED_S if first_refusal else _REFUSED_S):
+            refused_since = loop_time()
+        elif loop_time() - refused_since > (RETRIED_S if first_refusal else _REFUSED_S):
             raise UserError(f"deployment {name} cannot create its pod: {refusal}", 1)
         troubles = await _troubles(cluster, deployment, translate or _unchanged)
         causes = [words for _, words in troubles if _NO_MEMORY.search(words)]
@@ -81,8 +81,8 @@ async def wait(
             refused = "was refused earlier, and will be tried again" if first_refusal else "is refused"
             troubles.append(("", f"deployment {name}: its pod {refused}: {refusal}"))
         if not causes or await _has_stopping_pods(cluster):
-            lacking_since = time.monotonic()
-        elif time.monotonic() - lacking_since > _MEMORY_S:
+            lacking_since = loop_time()
+        elif loop_time() - lacking_since > _MEMORY_S:
             troubles.append((_NO_CAPACITY, f"deployment {name} starts by itself if memory becomes free"))
         return troubles
 
@@ -142,10 +142,9 @@ def _unchanged(words: str, _: Obj) -> str:
 
 async def _wait(subject: str, look: Callable[[], Awaitable[list[tuple[str, str]] | None]]) -> None:
     """`look` returns None when the pods are ready, and otherwise what keeps them from it."""
-    now_s = asyncio.get_running_loop().time  # in a test, this follows virtual time
-    begun, told = now_s(), set[str]()
+    begun, told = loop_time(), set[str]()
     while (troubles := await look()) is not None:
-        waited = now_s() - begun
+        waited = loop_time() - begun
         hopeless = any(
             reason in (*HOPELESS, _NO_CAPACITY) or waited > _PATIENCE_BY_REASON_S.get(reason, math.inf)
             for reason, _ in troubles

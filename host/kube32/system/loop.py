@@ -22,6 +22,11 @@ _POLL_S = 0.005
 _CLOSE_S = 5.0  # Windows terminates a process this long after its console was closed
 
 
+def loop_time() -> float:
+    """Returns the running loop's clock. A wait that sleeps must use it, so that it follows a test's virtual time."""
+    return asyncio.get_running_loop().time()
+
+
 class BatchingSelector(selectors.SelectSelector):
     """Windows' select takes at most 512 sockets. Beyond that, this polls them in batches."""
 

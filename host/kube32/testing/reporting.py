@@ -18,17 +18,13 @@ class Reporter:
     def __init__(self, test: TestFile, steps: Sequence[Step], results: list[Result]) -> None:
         self._test = test
         self._results = results
-        self._first = len(results)
+        self.failed_sides: set[str] = set()
         self._names: dict[int, str] = {}
         counts: Counter[str] = Counter()
         for step in steps:
             counts[step.summary] += 1
             repeat = f" ({counts[step.summary]})" if counts[step.summary] > 1 else ""
             self._names[id(step)] = f"{test.name} {step.summary}{repeat}"
-
-    def has_failures(self, side: str) -> bool:
-        own = self._results[self._first :]
-        return any(result.problems for result in own if result.name.startswith(f"{side}/"))
 
     def title_of(self, subject: Step | str) -> str:
         """`subject` is a step, or the name of another part of the test, such as "deploy"."""
@@ -49,6 +45,8 @@ class Reporter:
     def add(self, result: Result, subject: Step | str) -> None:
         self._results.append(result)
         side = result.name.partition("/")[0]
+        if result.problems:
+            self.failed_sides.add(side)
         passed = "warn" if result.warnings else "ok"
         verdict = "FAILED" if result.problems else "skip" if result.skipped else passed
         messages = (*result.problems, *(f"warning: {warning}" for warning in result.warnings))

@@ -137,7 +137,7 @@ class Run:
         record.update()
         files = self.test.files_of(side)
         files.save(record)
-        if self.reporter.has_failures(side):
+        if side in self.reporter.failed_sides:
             history = f", and the pin history in {files.vcd.name} and {files.svg.name}"
             print(f"{side:10} The log is in {files.log}{history * record.time.is_virtual}", flush=True)
 

@@ -45,7 +45,7 @@ relay, count = Pin(4, Pin.OUT, value=1), 0
 def step():
     global count
     count += 1
-    print("sample", count, "x" * 500)
+    print("sample", count, "x" * 200)
     if count == 5:
         print("self-test passed")
     [0][count // 600]
@@ -101,7 +101,7 @@ def failures(folder, files, **tests):
         if (failure := case.find("failure")) is not None:
             found[side][name] = failure.text
     assert done.returncode == bool(found["simulator"])
-    assert done.stdout.count(" deploy\n") == 2 * len(tests)
+    assert len(re.findall(r"(?m)^\w+ +ok +\S+ deploy$", done.stdout)) == 2 * len(tests)
     assert found["simulator"] == found["firmware"] and not found["comparison"]
     return found["simulator"]
 
@@ -144,7 +144,7 @@ def test_a_pulse_during_a_click_and_the_level_of_an_input(tmp_path):
 def test_a_schedule_after_the_clock_is_set_back_a_deadline_and_an_outage(tmp_path):
     files = {
         "devices.yaml": f"devices: {{valve: {SWITCH}}}",
-        "rules.yaml": "rules: [{when: at 06:00, then: valve on for 1m}]",
+        "rules.yaml": "timezone: UTC\nrules: [{when: at 06:00, then: valve on for 1m}]",
     }
     twice = """
         steps:
@@ -209,7 +209,7 @@ def test_an_early_line_is_found_and_a_late_exception_ends_advance(tmp_path):
 
 
 def test_a_failed_assertion_shows_its_message_once(tmp_path):
-    (text,) = failures(tmp_path, {"main.c": ASSERTING}, long="steps: [advance: 2m]").values()
+    (text,) = failures(tmp_path / "app", {"main.c": ASSERTING}, long="steps: [advance: 2m]").values()
     assert text.count("Assertion failed: uptime_ms < 20000") == 1 and "log: up for 19 s" in text
     assert text.count("exit code 134") == 1
 
@@ -221,9 +221,9 @@ def test_a_mock_is_slow_unreachable_and_then_back(tmp_path):
         steps:
         - wait: {log: sun after 8 s, within: 1m}
         - mock: {url: https://weather.example/now, body: sun, delay: 20s}
-        - wait: {log: error 116 after 10 s, within: 1m}
+        - wait: {log: error 110 after 10 s, within: 1m}
         - mock: {url: https://weather.example, unreachable: true}
-        - wait: {log: error 118 after 0 s, within: 1m}
+        - wait: {log: error 113 after 0 s, within: 1m}
         - mock: {url: https://weather.example/now, body: rain}
         - wait: {log: rain after 0 s, within: 1m}
         """

@@ -53,7 +53,7 @@ async def test_a_ready_pod_is_not_enough(monkeypatch, states, was_running, outco
             raise ApiError.from_status(code, b"", {})
         return {"readings": {} if states[now] == "e" else {"n": ""}, "actions": {}}
 
-    monkeypatch.setattr(driver_start, "time", SimpleNamespace(monotonic=lambda: now / 2))
+    monkeypatch.setattr(driver_start, "loop_time", lambda: now / 2)
     monkeypatch.setattr(rollout, "_POLL_S", 0)
     monkeypatch.setattr(RemoteDevice, "description", description)
     cluster = SimpleNamespace(found=found, client=None, findings=Findings())

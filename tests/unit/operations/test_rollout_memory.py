@@ -13,7 +13,7 @@ from kube32.operations import rollout
 )
 async def test_a_lack_of_memory_ends_the_wait_early(monkeypatch, capsys, is_deleting, outcome):
     seconds = iter(range(1000))
-    monkeypatch.setattr(rollout, "time", SimpleNamespace(monotonic=lambda: next(seconds)))
+    monkeypatch.setattr(rollout, "loop_time", lambda: next(seconds))
     monkeypatch.setattr(rollout, "_POLL_S", 0)
     waiting = {"type": "PodScheduled", "status": "False", "message": "1 Insufficient memory"}
     new = {"metadata": {"name": "new"}, "status": {"conditions": [waiting]}}

@@ -6,7 +6,6 @@ password or login becomes valid again.
 
 import asyncio
 import sys
-import time
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 
@@ -32,6 +31,7 @@ from kube32.model.objects import (
 )
 from kube32.operations import objects, rollout
 from kube32.project import manifests
+from kube32.system.loop import loop_time
 
 
 class NothingRuns(UserError):
@@ -135,8 +135,8 @@ async def _wait(cluster: Cluster, original: Obj) -> None:
 
 async def _keep_revisions(cluster: Cluster, original: Obj, hashes: set[str]) -> bool:
     """Deletes the other revisions that want no pod. Returns whether there were any."""
-    deadline = time.monotonic() + rollout.RETRIED_S  # the controller sees the revert with its next attempt
-    while time.monotonic() < deadline:
+    deadline = loop_time() + rollout.RETRIED_S  # the controller sees the revert with its next attempt
+    while loop_time() < deadline:
         current = await objects.stored(cluster, original)
         status = status_of(current)
         rows = status.get("history", [])
