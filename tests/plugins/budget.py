@@ -2,6 +2,7 @@
 
 import hashlib
 import math
+from collections import Counter
 from dataclasses import dataclass
 from fnmatch import fnmatchcase
 
@@ -101,6 +102,14 @@ def select(seconds, change, limits, rotation):
     return selection
 
 
+def seconds_by_file(groups, seconds):
+    """A worker takes a whole file, so the costliest files must start first, or one would run alone at the end."""
+    totals = Counter()
+    for group in sorted(groups):
+        totals[group[0]] += seconds[group]
+    return totals
+
+
 def describe(selection, seconds):
     for reason, groups in selection.items():
         if reason != NOT_RUN:
@@ -165,3 +174,5 @@ def pytest_collection_modifyitems(config, items):
     left_out = {*selection[NOT_RUN], *selection[LEFT_OUT]}
     config.hook.pytest_deselected(items=[item for item in items if costs.group_of(item) in left_out])
     items[:] = [item for item in items if costs.group_of(item) not in left_out]
+    file_s = seconds_by_file({costs.group_of(item) for item in items}, seconds)
+    items.sort(key=lambda item: -file_s[costs.group_of(item)[0]])

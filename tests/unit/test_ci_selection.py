@@ -2,6 +2,7 @@
 
 import fnmatch
 import os
+import re
 import shlex
 import subprocess
 from itertools import chain
@@ -133,6 +134,15 @@ def test_the_affected_tests_that_do_not_fit_are_listed_last_with_their_command(t
         *("test", "ARGS=--tier=nightly"),
         *("tests/kairon/test_costly.py", "tests/kairon/test_unrecorded.py"),
     ]
+
+
+def test_the_costliest_file_starts_first(tmp_path):
+    seconds = {"a": 10, "b": 30, "c": 20}
+    rows = "".join(f"tests/test_{name}.py\tnightly\t{cost}\n" for name, cost in seconds.items())
+    commit(tmp_path, 1, {costs.TABLE: f"{costs.HEADER}\n{rows}"})
+    commit(tmp_path, 2, {f"tests/test_{name}.py": PASSES for name in seconds})
+    done = run(tmp_path, "budget", "--budget=0", "-rp")
+    assert re.findall(r"PASSED tests/test_(\w)", done.stdout) == ["b", "c", "a"], done.stdout
 
 
 def test_the_default_base_covers_the_last_12_hours_of_commits_and_the_uncommitted_files(tmp_path):
