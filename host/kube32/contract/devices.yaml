@@ -396,7 +396,7 @@ removal:
 
 # The control plane reads a driver's report (GET /) for the Device's health and for /metrics/devices.
 reports:
-  check_ms: 60000     # between health checks, while the events on the Device's topic show no change
+  check_ms: 60000     # between health checks, while the events on the Device's topic show no change; not for a built-in driver on the control plane's node
   quiet_ms: 4000      # a driver is checked after this long without an event or a report, unless it is built in and on the control plane's node
   recheck_ms: 1000    # the shortest time between two checks
   timeout_ms: 5000

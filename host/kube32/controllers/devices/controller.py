@@ -93,6 +93,7 @@ class DeviceController:
 
     async def run(self) -> None:
         """Reconciles until cancelled."""
+        self.health.start()
         try:
             await self._queue.run(self._sync)
         finally:
@@ -210,9 +211,12 @@ class DeviceController:
         health, cause = "", message
         if phase == "Running":
             # No event is lost in a test's virtual time, where these checks would take most of the CPU time.
-            is_lossless = node_of(pod) in self._own_nodes or virtual_time.current is not None
+            is_local = node_of(pod) in self._own_nodes
+            is_lossless = is_local or virtual_time.current is not None
             is_reliable = is_lossless and not spec_of(device).get("image")
-            health, cause = self.health.follow(key_of(device), pod, is_reliable=is_reliable)
+            health, cause = self.health.follow(
+                key_of(device), pod, is_reliable=is_reliable, is_local=is_local
+            )
         else:
             self.health.forget(key_of(device))
         if phase == "Pending" and spec_of(device).get("nodeName") and not self._watches["Node"].get("", node):

@@ -5,10 +5,11 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from http import HTTPStatus
 
+from kube32.client import lost_events
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.queue import WorkQueue
 from kube32.client.tasks import Tasks
-from kube32.contract import resource_of
+from kube32.contract import NAMES, resource_of
 from kube32.contract.devices import NO_READING, REPORTS
 from kube32.model.devices import invalid_report, parse_report, problem_of, report_text
 from kube32.model.objects import Key, Obj, key_of, node_of, status_of, uid_of
@@ -21,7 +22,8 @@ _EARLY_S = 0.05
 class _Known:
     """`seen` is the outcome of the last report or event. `last` and `due` are the times of checks.
 
-    `quiet_since` is when the last event arrived or the last check ended.
+    `quiet_since` is when the last event arrived or the last check ended. `is_confirmed` is set while a check has
+    agreed with the last event, and no later event is known to be lost.
     """
 
     run: tuple[str, int]
@@ -32,6 +34,7 @@ class _Known:
     due: float = 0.0
     is_busy: bool = False
     quiet_since: float = 0.0
+    is_confirmed: bool = False
 
 
 @dataclass(slots=True)
@@ -58,16 +61,27 @@ class HealthChecks:
         self._known: dict[Key, _Known] = {}
         self._nodes: dict[str, _NodeQueue] = {}
         self._tasks = Tasks()
+        self._loop: asyncio.AbstractEventLoop | None = None
 
-    def follow(self, key: Key, pod: Obj, *, is_reliable: bool = False) -> tuple[str, str]:
+    def start(self) -> None:
+        """Listens for the events that the nodes of this process lose, until `close`."""
+        self._loop = asyncio.get_running_loop()
+        lost_events.listeners.append(self._note_loss)
+
+    def follow(
+        self, key: Key, pod: Obj, *, is_reliable: bool = False, is_local: bool = False
+    ) -> tuple[str, str]:
         """Returns the health and its message, as far as they are known. Starts a check if one is due.
 
         `is_reliable`: the driver publishes each change, and its events cross no network, so its silence needs no check.
+        `is_local`: its node also tells of each lost event, so a reliable driver needs no periodic check either.
         """
         run = uid_of(pod), (status_of(pod).get("containerStatuses") or [{}])[0].get("restartCount", 0)
         known, now = self._known.get(key), asyncio.get_running_loop().time()
         if known is None or known.run != run:
             known = self._known[key] = _Known(run)
+        if is_reliable and is_local and known.health and known.is_confirmed:
+            return known.health, known.message
         due = known.due
         if not (is_reliable and known.health):
             due = min(due, known.quiet_since + REPORTS["quiet_ms"] / 1000)
@@ -75,6 +89,7 @@ class HealthChecks:
             self._queue.add_after(key, due - now)
         elif not known.is_busy:
             known.is_busy, known.last, known.due = True, now, now + REPORTS["check_ms"] / 1000
+            known.is_confirmed = True  # unless an event, a loss or the result contradicts that
             self._tasks.spawn(lambda: self._check(key, pod, known))
         return known.health, known.message
 
@@ -89,10 +104,25 @@ class HealthChecks:
         known.quiet_since = asyncio.get_running_loop().time()
         if known.seen != (outcome := _outcome_of(parse_report(payload) or invalid_report())):
             known.seen, known.due = outcome, known.last + REPORTS["recheck_ms"] / 1000
+            known.is_confirmed = False
+            self._queue.add(key)
+
+    def _note_loss(self, namespace: str, topic: str) -> None:
+        if self._loop is not None and topic.startswith(NAMES.device_topic_prefix):
+            key = namespace, topic.removeprefix(NAMES.device_topic_prefix)
+            with suppress(RuntimeError):  # the loop is closed
+                self._loop.call_soon_threadsafe(self._doubt, key)
+
+    def _doubt(self, key: Key) -> None:
+        if (known := self._known.get(key)) is not None:
+            known.is_confirmed = False
+            known.due = min(known.due, known.last + REPORTS["quiet_ms"] / 1000)
             self._queue.add(key)
 
     async def close(self) -> None:
         """Cancels the checks in progress."""
+        if self._note_loss in lost_events.listeners:
+            lost_events.listeners.remove(self._note_loss)
         await self._tasks.close()
 
     async def _check(self, key: Key, pod: Obj, known: _Known) -> None:
@@ -116,6 +146,7 @@ class HealthChecks:
     def _record(self, key: Key, known: _Known, report: Obj) -> None:
         known.is_busy, known.quiet_since = False, asyncio.get_running_loop().time()
         self._queue.add(key)
+        known.is_confirmed &= bool(report) and known.seen in (None, _outcome_of(report))
         if not report:
             known.due = known.quiet_since + REPORTS["quiet_ms"] / 1000
             return
