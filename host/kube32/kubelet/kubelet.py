@@ -286,6 +286,8 @@ class Kubelet:
             lease_fresh=self._lease.fresh,
             receivers=self.registry.receivers,
             pod_serial=self.registry.pod_serial,
+            report_serial=self.registry.report_serial,
+            announce_report=self.registry.announce_report,
             topics_changed=self.registry.count_receivers,
             call_service=self.call_service,
             sockets=SocketPool(self._gateway, self._host, self._heap, self._limits)

@@ -20,6 +20,11 @@ def is_listed(grants: str, topic: str) -> bool:
     return any(is_filter(grant) and covers(grant, topic) for grant in entries_of(grants))
 
 
+def has_topic_limit(annotations: dict[str, Any]) -> bool:
+    """Whether the limit `pod_topics` applies. Rules hear all their Devices, whose number their module limits."""
+    return NAMES.ann_rules_program not in annotations
+
+
 def topics_of(annotations: dict[str, Any]) -> list[str]:
     """The topics in the order in which they stand there, each once. Commas or white space separate them."""
     listed = _BETWEEN.split(str(annotations.get(NAMES.ann_topics) or ""))

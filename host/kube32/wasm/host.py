@@ -202,7 +202,8 @@ class HostServices:
     node's memory for pods. `args` is the argv of a WASI program. `outputs` collects the pins that the pod sets.
     `save_state` and `load_state` use the workload's saved state, and may return an error of the ABI.
     `is_stopping` is set when k32_stop is called.
-    `guards` returns the present value of the annotation kube32.io/guards. `pod_serial` is k32_pod_serial.
+    `guards` returns the present value of the annotation kube32.io/guards. `pod_serial` is k32_pod_serial for a
+    pod, and `report_serial` for a Device.
     """
 
     log: Callable[[str], None]
@@ -232,3 +233,4 @@ class HostServices:
     guards: Callable[[], str] = lambda: ""
     idleness: Idleness = field(default_factory=Idleness)
     pod_serial: Callable[[str], int] = lambda _name: 0
+    report_serial: Callable[[str], int] = lambda _device: 0

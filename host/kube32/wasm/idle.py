@@ -16,6 +16,8 @@ class Idleness:
     until_ms: int | None = None
     serial: int = 0
     """For k32_pod_serial."""
+    watches_reports: bool = False
+    """The pod has passed a Device to k32_pod_serial."""
 
     def note(self, low_bits: int, now_ms: int) -> None:
         """k32_idle_until."""

@@ -13,7 +13,7 @@ from kube32.model.call_rules import budget_ms, interval_ms, size_between
 from kube32.model.hardware.requests import request_of
 from kube32.model.objects import Obj, annotation, metadata_of, spec_of
 from kube32.model.releases import release_of
-from kube32.model.topics import topics_of
+from kube32.model.topics import has_topic_limit, topics_of
 
 _ABI = ABI.limits
 _DIGEST = re.compile(r"[0-9a-f]{64}")
@@ -104,7 +104,7 @@ def _check_topics(annotations: dict[str, Any], problems: Problems) -> None:
     path, limits, topics = annotation_path(NAMES.ann_topics), problems.limits, topics_of(annotations)
     value = annotations.get(NAMES.ann_topics)
     most = _ABI["topic_bytes"]
-    if len(topics) > limits.pod_topics:
+    if len(topics) > limits.pod_topics and has_topic_limit(annotations):
         problems.invalid(path, value, text.validation.topics_many(count=len(topics), limit=limits.pod_topics))
     elif any(len(t.encode()) > most for t in topics):
         problems.invalid(path, value, text.validation.topic_form(limit=most))

@@ -16,7 +16,7 @@ from kube32.model.hardware.requests import Request, request_of
 from kube32.model.needs import config_names, volume_claims
 from kube32.model.objects import Obj, annotation, containers, metadata_of, name_of, spec_of
 from kube32.model.sockets import has_sockets, host_ports, requested
-from kube32.model.topics import topics_of
+from kube32.model.topics import has_topic_limit, topics_of
 
 PYTHON_RUNTIME = "the Python runtime"
 _BUILT_IN_IMAGE = f"{NAMES.image_prefix}embedded/driver-"
@@ -41,7 +41,8 @@ def needs(
         held = charge(pod, overhead, memory) + socket_charge(pod, unit_bytes or {})
     yield Need(resources.MEMORY, held)
     yield from of_sockets(pod)
-    yield Need(resources.TOPICS, len(topics_of(annotations)))
+    if has_topic_limit(annotations):
+        yield Need(resources.TOPICS, len(topics_of(annotations)))
     yield Need(resources.STORAGE, any(volume_claims(pod)))
     settings = _settings_bytes(pod)
     yield Need(resources.POD_SETTINGS, settings)

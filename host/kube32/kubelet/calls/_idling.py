@@ -31,6 +31,11 @@ class Idling:
         self._is_resting = False
         services.channels.on_claim = on_change
 
+    @property
+    def has_hint(self) -> bool:
+        """Whether the present or last call has called k32_idle_until."""
+        return self._idleness.until_ms is not None
+
     def close(self) -> None:
         """The container has exited."""
         if self._inputs:
@@ -59,7 +64,7 @@ class Idling:
 
     def follow_inputs(self) -> None:
         """A pod stays awake while an input changes."""
-        has_hint = self._idleness.until_ms is not None
+        has_hint = self.has_hint
         if self._inputs and (has_hint or self._services.edges.watches):
             self._are_inputs_settled = self._inputs.are_settled()
             if not self._are_inputs_settled:

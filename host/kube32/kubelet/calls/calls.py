@@ -6,6 +6,7 @@ from http import HTTPStatus
 
 from kube32.contract import Limits, text
 from kube32.formats.k32s import HeldEvent
+from kube32.kubelet.state.kept_report import KeptReport
 from kube32.wasm import Place, Trap
 
 
@@ -21,6 +22,8 @@ class RunSettings:
     tick_ms: int | None
     held: tuple[HeldEvent, ...] = ()
     restored: bool = False
+    report: KeptReport | None = None
+    """It is set for a built-in driver."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -52,6 +52,7 @@ from kube32.kubelet.calls.calls import Exit, Exits, NotDelivered, RunSettings
 from kube32.kubelet.calls.doorbell import new_doorbell
 from kube32.kubelet.calls.queues import Backlog, Waiting
 from kube32.kubelet.calls.threads import NodeThreads, ThreadTime
+from kube32.kubelet.state.kept_report import KeptReport, News
 from kube32.system import virtual_time
 from kube32.wasm import Call, HttpCall, Instance, NotStarted, PodExit, Trap
 
@@ -97,6 +98,7 @@ class PodThread:
         self._bell = new_doorbell(self._lock)
         self._backlog = Backlog(settings.held, settings.tick_ms, limits)
         self._idling = Idling(self._backlog.ticks, instance.services, lambda: self._post(self.wake))
+        self._report = settings.report
         self._holders: set[str] = set()
         # Wall clock in ms at the freeze, which its snapshots carry; None: not frozen.
         self._frozen: int | None = None
@@ -182,6 +184,26 @@ class PodThread:
         is_serving = self._begun and not (self._ended or self._stopping or self._holders)
         is_ready = is_serving and self._takes_requests and self._running is None and not self._backlog.full
         return self.instance.services.idleness.serial if is_ready else 0
+
+    @property
+    def watches_reports(self) -> bool:
+        """Whether the pod has passed a Device to k32_pod_serial."""
+        return self.instance.services.idleness.watches_reports
+
+    @property
+    def skips_repeats(self) -> bool:
+        """Whether the pod needs no event that repeats a kept report."""
+        with self._lock:
+            return self.watches_reports and self._running is None and self._backlog.ticks.is_idle(now_ms())
+
+    def hear_of_report(self, topic: str, news: News) -> None:
+        """Gives a watcher a call for the change of a report, unless an event of that topic is waiting."""
+        with self._lock:
+            if self._backlog.events.has_topic(topic):
+                return
+            has_event = news == "event" and not self._holders and self.deliver(HeldEvent(topic, b""))
+            if not has_event:
+                self.wake()
 
     def wake(self) -> None:
         """Something has changed that an idle pod would notice in its next tick."""
@@ -415,6 +437,7 @@ class PodThread:
 
     def _enter_freeze(self) -> None:
         self._idling.wake()
+        self._drop_report()
         self._clock.freeze()
         self._frozen = self.instance.services.unix_ms()
         self.luggage = {}
@@ -448,6 +471,7 @@ class PodThread:
         with self._lock:
             self.announce_stop()
             self._stopping = True
+            self._drop_report()
             self._reject_waiting("not_delivered")
             self._bell.ring()
 
@@ -466,6 +490,7 @@ class PodThread:
             exit_ = self._work()
         with self._lock:
             self._ended = True
+            self._drop_report()
             self._running = None
             self._reject_waiting("not_delivered")
             waiters, self._freeze_waiters = self._freeze_waiters, []
@@ -583,11 +608,36 @@ class PodThread:
 
     def _run_tick(self) -> None:
         self._has_socket_news = False
+        if self._report:
+            self._report.is_in_tick = True
         again_ms = self.instance.tick()
         if again_ms is not None:
             with self._lock:
                 self._backlog.ticks.again(now_ms(), again_ms)
+        if self._report and self._report.needs_response and self._idling.has_hint:
+            self._request_report(self._report)
         self._call_ends()
+
+    def _request_report(self, report: KeptReport) -> None:
+        report.is_in_tick = False
+        call = HttpCall("GET", "/")
+        self.instance.handle(call)
+        report.note_response(bytes(call.response_body))
+
+    def _settle_report(self, report: KeptReport) -> None:
+        is_tick = self._running == "tick"
+        may_change_silently = is_tick and not self._idling.has_hint
+        if may_change_silently:
+            report.note_change()
+        report.end_call()
+        if may_change_silently:
+            report.drop(announces=False)
+        elif is_tick and not self._stopping:
+            report.keep(self.instance.services.idleness.serial)
+
+    def _drop_report(self) -> None:
+        if self._report:
+            self._report.drop()
 
     def _run_stop(self) -> None:
         self._stop_call = "made"
@@ -601,6 +651,8 @@ class PodThread:
             self._call_ends()
             return
         self._served = waiting.call
+        if self._report and waiting.call.method != "GET":
+            self._report.note_change()
         try:
             self.instance.handle(waiting.call)
         except Trap as trap:
@@ -621,6 +673,8 @@ class PodThread:
         self._time.note()
         with self._lock:
             self._idling.end_call(is_get=self._served is not None and self._served.method == "GET")
+            if self._report:
+                self._settle_report(self._report)
             self._running = self._served = None
             if self._should_freeze() and not self._stopping:
                 self._enter_freeze()

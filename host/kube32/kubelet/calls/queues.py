@@ -56,6 +56,10 @@ class EventQueue:
         """Whether a held event waits. It goes before any other call."""
         return self._first > 0 and bool(self._events)
 
+    def has_topic(self, topic: str) -> bool:
+        """Whether an event on this topic waits."""
+        return any(event.topic == topic for event in self._events)
+
     def add(self, event: HeldEvent, held: bool) -> bool:
         """Takes an event; if there is no room, counts it as dropped and returns False."""
         limit = self._limits.pod_held_events if held else self._limits.pod_event_queue
@@ -118,6 +122,10 @@ class Ticks:
     def is_due(self, now_ms: int) -> bool:
         """Whether a tick is due."""
         return self._interval_ms != 0 and now_ms >= self._first_due_ms()
+
+    def is_idle(self, now_ms: int) -> bool:
+        """Whether the pod has declared that it has nothing to do now."""
+        return not self.is_woken and now_ms < self.idle_until_ms
 
     def wake(self, now_ms: int) -> None:
         """Ends the idleness, and prevents another until the pod has had a tick."""

@@ -6,6 +6,7 @@ from kube32.contract import NAMES, text
 from kube32.formats.k32s import HeldEvent
 from kube32.kubelet.pods.container import Container
 from kube32.kubelet.pods.worker import PodWorker
+from kube32.kubelet.state.kept_report import DRIVER_SUFFIX, News
 from kube32.model.objects import Obj
 
 
@@ -99,7 +100,7 @@ class Registry:
         return sum([worker.deliver(event) for worker in takers])
 
     def deliver_own(
-        self, namespace: str, topic: str, payload: bytes, only: Collection[str] | None
+        self, namespace: str, topic: str, payload: bytes, only: Collection[str] | None, is_repeat: bool
     ) -> list[str]:
         """Delivers an event of one of this node's pods to the subscribers, or to those of them that `only` names.
 
@@ -115,7 +116,7 @@ class Registry:
                 and not worker.away
                 and (only is None or name in only)
             ):
-                worker.deliver(HeldEvent(topic, payload))
+                worker.deliver(HeldEvent(topic, payload), is_repeat=is_repeat)
                 names.append(name)
         return names
 
@@ -148,6 +149,26 @@ class Registry:
         """Returns the serial of a pod by its name. Any thread."""
         worker = self._by_key.get((namespace, name))
         return 0 if worker is None else worker.serial
+
+    def report_serial(self, namespace: str, watcher: str, device: str) -> int:
+        """Returns the serial of a Device's kept report, or 0 if the pod `watcher` is not subscribed. Any thread."""
+        pod = self._by_key.get((namespace, watcher))
+        driver = self._by_key.get((namespace, device + DRIVER_SUFFIX))
+        if pod is None or driver is None or NAMES.device_topic_prefix + device not in pod.topics:
+            return 0
+        thread = driver.containers[0].thread
+        report = thread.settings.report if thread else None
+        return report.serial if report else 0
+
+    def announce_report(self, namespace: str, device: str, news: News) -> None:
+        """Tells the watchers of a Device that its report has changed, or is no longer kept."""
+        topic = NAMES.device_topic_prefix + device
+        for (space, _), worker in self._by_key.items():
+            if space != namespace or topic not in worker.topics:
+                continue
+            for container in worker.containers:
+                if container.thread is not None and container.thread.watches_reports:
+                    container.thread.hear_of_report(topic, news)
 
     def count_receivers(self) -> None:
         """Counts again who takes which topic: pods began, ended or changed their topics."""

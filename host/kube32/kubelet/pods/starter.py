@@ -1,6 +1,7 @@
 """Makes one run of a container ready: module, environment, volumes, instance, restored state."""
 
 import asyncio
+import contextlib
 from collections.abc import Callable
 from concurrent.futures import Future
 from dataclasses import dataclass
@@ -8,6 +9,7 @@ from functools import partial
 from pathlib import Path
 
 from kube32.contract import ABI, NAMES, hardware, text
+from kube32.contract.devices import DRIVERS, driver_digest
 from kube32.contract.mqtt import WORDS as MQTT
 from kube32.formats.k32s import HeldEvent
 from kube32.formats.mqtt_filters import is_topic
@@ -27,6 +29,7 @@ from kube32.kubelet.pods.refresher import Refresher
 from kube32.kubelet.pods.restore import StateSource
 from kube32.kubelet.pods.stored import load_claims, load_config, store_claims, store_config
 from kube32.kubelet.state.context import PodContext
+from kube32.kubelet.state.kept_report import DRIVER_SUFFIX, KeptReport, News
 from kube32.kubelet.state.node_services import NodeServices
 from kube32.model.blockers import blockers_of
 from kube32.model.call_rules import interval_ms, rules_of
@@ -39,14 +42,19 @@ from kube32.wasm import FileTable, HostServices, Instance, LoadedModule, Mount, 
 from kube32.wasm.costs.instance import CountedInstance
 
 
-def _publish(context: PodContext, topic: str, payload: bytes) -> int:
+def _publish(context: PodContext, report: KeptReport | None, topic: str, payload: bytes) -> int:
     """Refuses an MQTT topic without a grant. The control plane checks that too, but after the call has returned."""
     if topic.startswith(MQTT["pod_prefix"]):
         name = topic.removeprefix(MQTT["pod_prefix"])
         grants = annotation(context.pod, NAMES.ann_mqtt_publish) or ""
         if not (is_topic(name) and is_listed(grants, name)):
             return ABI.errors["K32_ERR_PERM"]
-    return context.publisher(topic, payload)
+    if report is None:
+        return context.publisher(topic, payload)
+    result = context.publisher(topic, payload, is_repeat=report.note_event(payload))
+    if result < 0:
+        report.note_refusal()
+    return result
 
 
 @dataclass(slots=True)
@@ -98,7 +106,8 @@ class Starter:
         if self._init and module.kind == "request":
             raise ConfigError(text.statuses.init_stays(container=container.get("name", "")))
         log = self.log = ContainerLog(node.limits, "/".join(context.key))
-        services = self._services(log)
+        report = self._kept_report(module)
+        services = self._services(log, report)
         found, held = Unpacked(), []
         try:
             if source_of_state is None:
@@ -122,11 +131,28 @@ class Starter:
         except BaseException:
             instance.close()
             raise
-        settings = self._settings(instance, held)
+        settings = self._settings(instance, held, report)
         refresher, words, config = surroundings
         return Prepared(module, instance, services, log, settings, refresher, words, config, found.log)
 
-    def _services(self, log: ContainerLog) -> HostServices:
+    def _kept_report(self, module: LoadedModule) -> KeptReport | None:
+        """Returns one for a built-in driver. Any other module could hang in a call without a sign."""
+        namespace, name = self._context.key
+        driver = str(self._container().get("image", "")).removeprefix(NAMES.image_driver)
+        if not (
+            name.endswith(DRIVER_SUFFIX) and driver in DRIVERS and module.digest == driver_digest(driver)
+        ):
+            return None
+        loop = asyncio.get_running_loop()
+        device = name.removesuffix(DRIVER_SUFFIX)
+
+        def announce(news: News) -> None:
+            with contextlib.suppress(RuntimeError):  # the node stops
+                loop.call_soon_threadsafe(self._node.announce_report, namespace, device, news)
+
+        return KeptReport(announce)
+
+    def _services(self, log: ContainerLog, report: KeptReport | None) -> HostServices:
         """What the instance may use; `_surround` adds environment and files."""
         context, node, pod, container = self._context, self._node, self._context.pod, self._container()
         clock = PodClock()
@@ -139,7 +165,7 @@ class Starter:
             env={},
             channels=node.channels.attach(context.key[0]),
             files=FileTable(node.limits, now_ms=clock.now_ms, on_nearly_full=self._fill_reporter()),
-            publish=partial(_publish, context),
+            publish=partial(_publish, context, report),
             grants=grants_of(container, pod),
             call_service=self._call_service(),
             blobs=None if node.storage is None else node.storage.blobs,
@@ -150,6 +176,7 @@ class Starter:
             claim=context.claim,
             guards=lambda: annotation(context.pod, NAMES.ann_guards) or "",
             pod_serial=partial(node.pod_serial, context.key[0]),
+            report_serial=partial(node.report_serial, *context.key),
             outputs=set() if holds_outputs else context.outputs.setdefault(str(container.get("name")), set()),
         )
         if (states := node.saved_states) is not None:
@@ -296,7 +323,7 @@ class Starter:
             counting.attach(instance, self._context.pod)
         return instance
 
-    def _settings(self, instance: Instance, held: list[HeldEvent]) -> RunSettings:
+    def _settings(self, instance: Instance, held: list[HeldEvent], report: KeptReport | None) -> RunSettings:
         pod, limits = self._context.pod, self._node.limits
         try:
             tick_ms = interval_ms(annotation(pod, NAMES.ann_tick_interval) or "")
@@ -307,6 +334,7 @@ class Starter:
             tick_ms=max(tick_ms, limits.pod_tick_min_ms) if instance.takes.ticks else None,
             held=tuple(held),
             restored=instance.restored,
+            report=report,
         )
 
 

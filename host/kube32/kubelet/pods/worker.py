@@ -23,7 +23,7 @@ from kube32.kubelet.state.node_services import NodeServices
 from kube32.kubelet.state.pod_status import gates_of
 from kube32.model.objects import Obj, annotation, labels_of, metadata_of, spec_of, status_of, version_of
 from kube32.model.pins import pins
-from kube32.model.topics import topics_of
+from kube32.model.topics import has_topic_limit, topics_of
 from kube32.net.callers import is_foreign
 from kube32.wasm import HttpCall
 
@@ -402,8 +402,9 @@ class PodWorker:
             await backoff.wait()
 
     def _topics(self) -> frozenset[str]:
-        found = topics_of(metadata_of(self.pod).get("annotations") or {})
-        return frozenset(found[: self.context.node.limits.pod_topics])
+        annotations = metadata_of(self.pod).get("annotations") or {}
+        limit = self.context.node.limits.pod_topics if has_topic_limit(annotations) else None
+        return frozenset(topics_of(annotations)[:limit])
 
     # --- requests and events ---
 
@@ -455,13 +456,19 @@ class PodWorker:
             raise NotDelivered("not_running")
         return thread
 
-    def deliver(self, event: HeldEvent, *, passed_on: bool = False) -> bool:
-        """Delivers an event to the containers; True if one took it. `passed_on`: from the node where the pod was."""
+    def deliver(self, event: HeldEvent, *, passed_on: bool = False, is_repeat: bool = False) -> bool:
+        """Delivers an event to the containers; True if one took it. `passed_on`: from the node where the pod was.
+
+        `is_repeat` marks a kept report that has not changed.
+        """
         if self._stopping is not None or self.away:
             return False
         threads = [c.thread for c in self.containers if c.thread is not None]
+        takers = [c for c in self.containers if not (is_repeat and c.thread and c.thread.skips_repeats)]
+        if not takers:
+            return True
         dropped = sum(thread.dropped_events for thread in threads)
-        taken = [container.deliver(event, passed_on=passed_on) for container in self.containers]
+        taken = [container.deliver(event, passed_on=passed_on) for container in takers]
         if sum(thread.dropped_events for thread in threads) > dropped:
             limits = self._node.limits
             cause = text.statuses.event_queue_full(limit=limits.pod_event_queue, held=limits.pod_held_events)

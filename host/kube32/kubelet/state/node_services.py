@@ -15,6 +15,7 @@ from kube32.kubelet.inputs.downward import NodeFacts
 from kube32.kubelet.inputs.images import Images
 from kube32.kubelet.inputs.storage import NodeStorage
 from kube32.kubelet.inputs.volumes import Volumes
+from kube32.kubelet.state.kept_report import News
 from kube32.kubelet.state.publisher import DeliverLocally
 from kube32.kubelet.state.saved_states import SavedStates
 from kube32.net.service_call import Caller, ServiceCall
@@ -66,3 +67,6 @@ class NodeServices:
     """A pod calls this when its status has changed."""
     config_watches: ConfigWatches | None = None
     """The node has them only if its control plane is in the same process."""
+    report_serial: Callable[[str, str, str], int] = lambda _namespace, _watcher, _device: 0
+    """Returns the serial of a Device's kept report to a pod. Any thread."""
+    announce_report: Callable[[str, str, News], None] = lambda _namespace, _device, _news: None

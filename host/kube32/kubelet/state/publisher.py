@@ -18,6 +18,7 @@ from urllib.parse import quote
 import orjson
 
 from kube32.client.api import ApiClient, ApiError
+from kube32.client.lost_events import note_lost_event
 from kube32.client.tasks import Tasks
 from kube32.contract import ABI, CONSTANTS, NAMES, Limits
 from kube32.contract.mqtt import WORDS as MQTT
@@ -30,9 +31,9 @@ _NO_ROOM = ABI.errors["K32_ERR_AGAIN"]
 _INVALID = ABI.errors["K32_ERR_INVAL"]
 _KEPT_OR_NUMBER = re.compile(rb'("[^"]*presses"[^"]*|"(?:\\.|[^"\\])*")|[-+.0-9eE]+')
 
-DeliverLocally = Callable[[str, str, bytes, list[str] | None], list[str]]
-"""Takes namespace, topic, payload and the only pods that may get it. Returns the subscribers on this node, or None if
-the control plane delivers to them.
+DeliverLocally = Callable[[str, str, bytes, list[str] | None, bool], list[str]]
+"""Takes namespace, topic, payload, the only pods that may get it, and whether it repeats a kept report. Returns the
+subscribers on this node.
 """
 
 
@@ -40,6 +41,7 @@ the control plane delivers to them.
 class _Event:
     topic: str
     payload: bytes
+    is_repeat: bool = False
     is_routed: bool = False
     local: list[str] | None = None
     published_at: float = field(default_factory=time.monotonic)
@@ -137,7 +139,7 @@ class PodPublisher:
         self._held = False
         self.lost = 0
 
-    def __call__(self, topic: str, payload: bytes) -> int:
+    def __call__(self, topic: str, payload: bytes, *, is_repeat: bool = False) -> int:
         """Queues an event; returns the number of receivers on this node, or an error of the pod ABI."""
         if not topic or topic in (".", "..") or len(topic.encode()) > self._limits.pod_topic_bytes:
             return _INVALID
@@ -146,11 +148,13 @@ class PodPublisher:
         if topic.startswith(MQTT["pod_prefix"]) and self._lacks_broker():
             return _NO_ROOM  # Python modules raise every other error
         if len(payload) > self._limits.pod_payload_bytes or not self._bucket.take():
+            note_lost_event(self._namespace, topic)
             return _NO_ROOM
-        event = _Event(topic, payload)
+        event = _Event(topic, payload, is_repeat)
         with self._lock:
             self._collapse_into(event)
             if len(self._queue) >= self._limits.pod_publish_queue:
+                note_lost_event(self._namespace, topic)
                 if not self._can_drop():
                     return _NO_ROOM
                 del self._queue[1]
@@ -221,7 +225,7 @@ class PodPublisher:
         if earlier is not None and earlier.local is None:
             return None
         return self._deliver_locally(
-            self._namespace, event.topic, event.payload, earlier.local if earlier else None
+            self._namespace, event.topic, event.payload, earlier.local if earlier else None, event.is_repeat
         )
 
     async def drain(self, within_s: float) -> None:
@@ -246,6 +250,7 @@ class PodPublisher:
             # Looked at before each event: a node that may have been declared lost publishes nothing.
             if not self._allowed():
                 self.lost += 1
+                note_lost_event(self._namespace, event.topic)
             else:
                 await self._post(event)
             with self._lock:
@@ -264,6 +269,7 @@ class PodPublisher:
             )
         except (ApiError, OSError) as error:
             self.lost += 1
+            note_lost_event(self._namespace, event.topic)
             _LOG.info(
                 "cannot publish an event on topic %s in namespace %s, so it is lost: %s",
                 event.topic,

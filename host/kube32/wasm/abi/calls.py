@@ -10,7 +10,7 @@ from dataclasses import replace
 from http import HTTPStatus
 from urllib.parse import urlsplit
 
-from kube32.contract import ABI, text
+from kube32.contract import ABI, NAMES, text
 from kube32.net.service_call import ServiceCall
 from kube32.net.transfer import TransferOptions
 from kube32.wasm.abi.grants import DENIED, Firewall
@@ -92,7 +92,11 @@ class CallFunctions:
             return DENIED
         if length > _MOST["url_bytes"] or not self._memory.holds(name, length):
             return _FAULT
-        return self._services.pod_serial(self._memory.read(name, length).decode(errors="replace"))
+        named = self._memory.read(name, length).decode(errors="replace")
+        if not named.startswith(NAMES.device_route_prefix):
+            return self._services.pod_serial(named)
+        self._services.idleness.watches_reports = True
+        return self._services.report_serial(named.removeprefix(NAMES.device_route_prefix))
 
     def _call(
         self,
