@@ -17,7 +17,7 @@ from pathlib import Path
 from kube32_build.generate.driver_header import driver_header
 
 from kube32.console.errors import UserError
-from kube32.contract import devices
+from kube32.contract import NAMES, devices
 from kube32.contract.hardware import latin1_columns
 from kube32.model.rule_reasons import Note
 from kube32.page import format as page_format
@@ -56,6 +56,7 @@ def macros(constants: dict[str, object]) -> list[str]:
 def rules_macros(*, is_large: bool = False) -> list[str]:
     """The compiler's options that define the constants of the compiled form of rules."""
     constants = vars(rules_format) | {f"NOTE_{note.name}": note.value for note in Note}
+    constants["DEVICE_PREFIX"] = NAMES.device_route_prefix
     if is_large:
         constants["MAX_DEVICES"] = rules_format.MAX_DEVICES_LARGE
     return macros(constants)

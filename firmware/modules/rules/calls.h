@@ -10,13 +10,13 @@ enum { TIMEOUT_MS = 2000, RETRY_MS = 1000, POLL_MS = 5000 };
 // in `inbox`, which a POST leaves as it is.
 NOINLINE static int32_t call(uint32_t device, const char *body, uint32_t length, uint32_t *response_length) {
     const uint32_t url_at = line_length;
-    put_device("http://", device);
+    put_device(FLASH("http://"), device);
     const char *output = output_suffix(device);
     line_length -= text_length(output);
     put(*output ? FLASH("/outputs/") : "/");
     put(output + (*output != 0));
     char unused;
-    int32_t status = k32_http_call(length ? "POST" : "GET", length ? 4 : 3, line + url_at,
+    int32_t status = k32_http_call(length ? FLASH("POST") : "GET", length ? 4 : 3, line + url_at,
                                    line_length - url_at, "", 0, body, length, length ? &unused : inbox,
                                    length ? 1 : MAX_PROGRAM_BYTES, response_length, TIMEOUT_MS);
     line_length = url_at;
@@ -40,7 +40,7 @@ static int32_t fetch_report(uint32_t device, uint32_t *response_length) {
             return status;
     }
     uint32_t length = 0;
-    add_to_url(&length, "http://");
+    add_to_url(&length, FLASH("http://"));
     add_to_url(&length, device_name(device));
     add_to_url(&length, FLASH("/?only=on,brightness_pct,presses"));
     for (uint32_t i = 0; i < program.header.readings; i++)

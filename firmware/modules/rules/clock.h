@@ -10,6 +10,9 @@ enum { MAX_STEP_MINUTES = 5, DAY_MINUTES = 1440 };
 // All are 0 without a clock. The local minutes after `previous_minute`, up to `minute`, are new.
 static uint32_t utc_minute, minute, previous_minute;
 
+// The wall clock minus the pod clock, or 0 without a wall clock.
+static int64_t clock_offset_ms;
+
 // Never goes back: during the hour that autumn repeats, it stays at that hour's last minute.
 static uint32_t local_minute(uint32_t utc) {
     uint32_t change_at = ZONE_START_MINUTE, reached = 0;

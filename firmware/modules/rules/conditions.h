@@ -26,6 +26,9 @@ static uint32_t missing_reading(const Term *term) {
     return values[term->left] == NO_VALUE ? term->left : term->right;
 }
 
+// A term of this evaluation is true only because its minute has just begun.
+static uint8_t has_new_moment;
+
 static Truth truth_of_term(const Term *term) {
     uint32_t op = term->op & TERM_OP;
     int holds;
@@ -37,6 +40,7 @@ static Truth truth_of_term(const Term *term) {
         else
             holds =
                 started_within(term, op == OP_AT ? minute - previous_minute : (uint32_t)term->value & 0xffff);
+        has_new_moment |= holds && (op == OP_AT || op == OP_SUN_AT);
     } else {
         int64_t left = value_of(term->left), right = term->right == NONE ? 0 : values[term->right];
         if (left == NO_VALUE || right == NO_VALUE)

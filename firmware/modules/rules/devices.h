@@ -274,46 +274,45 @@ static void observe(uint32_t device, uint32_t start_ms) {
     state->read_at_ms = start_ms;
 }
 
-// Has the Device read again after the usual time.
-static void schedule_poll(uint32_t device) {
+// Has the Device read again after the usual time. Its report is known to have been current at `since_ms`.
+NOINLINE static void schedule_poll(uint32_t device, uint32_t since_ms) {
     Observed *state = &devices[device];
     state->poll_at_ms = now_ms + (state->needs_grant   ? RETRY_MS
                                   : state->has_presses ? BUTTON_POLL_MS
                                                        : POLL_MS) /
                                      (state->has_events ? 1 : POLL_SPEEDUP);
     // A renewal must not overwrite a manual command whose event was lost.
-    if (sent[device].renew_at_ms - now_ms - 1 < state->poll_at_ms - now_ms)
+    if (sent[device].renew_at_ms - since_ms - 1 < state->poll_at_ms - since_ms)
         state->poll_at_ms = sent[device].renew_at_ms;
 }
 
-// It is 0 unless the driver runs on this node.
-NOINLINE static uint16_t serial_of_driver(uint32_t device) {
+// The low bits of k32_pod_serial for the Device itself, or else for its driver's pod.
+NOINLINE static uint16_t ask_for_serial(uint32_t device, int is_for_device) {
     const uint32_t start = line_length;
-    put_device("", device);
+    put_device(is_for_device ? FLASH(DEVICE_PREFIX) : "", device);
     line_length -= text_length(output_suffix(device));
-    put(FLASH("-driver"));
-    const int32_t serial = skips_ticks() ? k32_pod_serial(line + start, line_length - start) : 0;
+    put(is_for_device ? "" : FLASH("-driver"));
+    const int32_t serial = k32_pod_serial(line + start, line_length - start);
     line_length = start;
     return serial > 0 ? serial : 0;
 }
 
-// Takes the place of `poll` if the node knows that the driver lives, and would repeat its last report.
-// Returns whether it does.
-NOINLINE static int confirm(uint32_t device) {
-    Observed *state = &devices[device];
-    if (!state->pod_serial || !state->was_tried || state->needs_grant ||
-        state->pod_serial != serial_of_driver(device))
+enum { KEPT = 1 << 16 };
+
+// A number that changes with the Device's report, with the bit KEPT if the node keeps that. It is 0 unless
+// the driver runs on this node. Without a wall clock it is 0 too, because only reads can then show a pause.
+NOINLINE static uint32_t serial_of(uint32_t device) {
+    if (!clock_offset_ms || !skips_ticks())
         return 0;
-    const uint32_t elapsed_ds = (now_ms - state->read_at_ms) / 100;
-    state->read_at_ms += 100 * elapsed_ds;
-    state->uptime_ds += state->has_uptime ? elapsed_ds : 0;
-    schedule_poll(device);
-    return 1;
+    const uint32_t serial = ask_for_serial(device, 1);
+    return serial ? serial | KEPT : ask_for_serial(device, 0);
 }
 
 NOINLINE static void poll(uint32_t device) {
     Observed *state = &devices[device];
-    state->pod_serial = serial_of_driver(device);
+    const uint32_t serial = serial_of(device);
+    state->pod_serial = serial;
+    state->is_kept = serial >= KEPT;
     const uint32_t start_ms = k32_time_ms();
     const int32_t status = read_report(device);
     now_ms = k32_time_ms();
@@ -324,12 +323,14 @@ NOINLINE static void poll(uint32_t device) {
         state->has_serial = has_member(FLASH("serial"));
     }
     state->has_level = levels.length != 0;
-    if (!readings.length)
+    if (!readings.length || state->needs_grant)
         state->pod_serial = 0;
+    if (state->pod_serial) // `assume_read` must not count the time of this call twice
+        state->read_at_ms = now_ms;
     if (readings.length) {
         state->is_failing = state->is_starting = 0;
         state->was_read = 1;
-        schedule_poll(device);
+        schedule_poll(device, now_ms);
     } else if (classify_failure(state, status, start_ms)) {
         // Calls block the other rules, so a Device that times out gets at most a tenth of the time.
         state->poll_at_ms = now_ms + RETRY_MS + 9 * (now_ms - start_ms);

@@ -69,6 +69,8 @@ NOINLINE static int load(uint32_t length) {
         return 0;
     if (next.header.id == program.header.id && program.end)
         return 1;
+    if (utc_minute && !program.header.uses_clock) // those rules have rested through the minutes
+        advance_clock();
     carry_over(&next);
     __builtin_memcpy(program_bytes, inbox, length);
     locate_tables(&program, program_bytes, length);

@@ -4,6 +4,7 @@
 #include "loading.h"
 #include "rest.h"
 #include "status.h"
+#include "watches.h"
 
 enum {
     FILE_CHECK_MS = 2000,
@@ -13,9 +14,14 @@ enum {
     POLL_BUDGET_MS = 200,
 };
 
-static uint32_t file_check_at_ms, posted_at_ms, is_posted, refused_id;
-// The wall clock minus the pod clock, or 0 without a wall clock.
-static int64_t clock_offset_ms;
+static uint32_t file_check_at_ms, posted_at_ms, refused_id, awake_since_ms;
+static uint8_t is_posted;
+// The last call has ended with a rest.
+static uint8_t is_resting;
+// A tick has come since the last rest. The node may have given it for a change of the file or of a report.
+static uint8_t may_be_woken;
+// The file has been read since the last tick, and no posted program replaces it.
+static uint8_t is_file_current;
 
 // Returns 0 if the file has an invalid program.
 static int follow_file(void) {
@@ -24,6 +30,7 @@ static int follow_file(void) {
         return 0;
     uint32_t id = ((const Header *)inbox)->id;
     is_posted &= id != program.header.id && !is_due(posted_at_ms + FILE_DELAY_MS);
+    is_file_current = !is_posted;
     if (is_posted || (program.end && (id == program.header.id || id == refused_id)) ||
         load(read_file(sizeof inbox)))
         return 1;
@@ -37,7 +44,13 @@ static int follow_file(void) {
 // Reads the clocks. Returns how much further the wall clock has advanced than the pod's, or -1 without one.
 NOINLINE static int64_t read_clocks(void) {
     const int64_t pod_ms = k32_time_ms(), unix_ms = k32_unix_time_ms(), before = clock_offset_ms;
+    const uint32_t last_call_ms = now_ms;
     now_ms = pod_ms;
+    if (is_resting) {
+        resume_watches(last_call_ms);
+        awake_since_ms = now_ms;
+    }
+    is_resting = 0;
     clock_offset_ms = unix_ms ? unix_ms - pod_ms : 0;
     return unix_ms && before ? clock_offset_ms - before : -1;
 }
@@ -72,7 +85,7 @@ NOINLINE static void run(void) {
         const int has_clock = devices[turn].has_uptime && !devices[turn].is_failing;
         if (!is_due(devices[turn].poll_at_ms) && !(needs_clock && has_clock))
             continue;
-        if (clock_offset_ms && confirm(turn))
+        if (confirm(turn))
             continue;
         poll(turn);
         is_settled = 0;
@@ -95,15 +108,31 @@ NOINLINE static void run(void) {
     is_resuming &= !is_ready();
 }
 
-// Tells the node when the next evaluation, read or check of the file is due.
-NOINLINE static void rest(void) {
+// Returns whether an evaluation, a read or a check of the file is due. Sets `nearest_ms` for the next one.
+NOINLINE static int has_work(void) {
     if (!is_settled || is_resuming)
-        return;
-    nearest_ms = FILE_CHECK_MS;
-    int has_work = is_due(settled_until_ms) | is_due(file_check_at_ms);
-    for (uint32_t device = 0; device < program.header.devices; device++)
-        has_work |= is_due(devices[device].poll_at_ms);
-    if (!has_work)
+        return 1;
+    nearest_ms = LONGEST_REST_MS;
+    int found = is_due(settled_until_ms) | (!is_file_current && is_due(file_check_at_ms));
+    for (uint32_t device = 0; device < program.header.devices; device++) {
+        const uint32_t poll_at_ms = devices[device].poll_at_ms;
+        found |= is_watched(device) ? (int32_t)(now_ms - poll_at_ms) >= 0 : is_due(poll_at_ms);
+    }
+    return found;
+}
+
+// Lets the node skip the ticks until there is work.
+NOINLINE static void rest(void) {
+    // After slow calls, an old event may still wait. A rest would make its change look recent.
+    const int was_slow = now_ms - awake_since_ms > RESTED_LAG_MS;
+    if ((may_be_woken || was_slow) && !has_work()) {
+        may_be_woken = 0;
+        check_watches();
+        if (!is_file_current)
+            follow_file();
+    }
+    is_resting = !has_work();
+    if (is_resting)
         idle_until(now_ms + nearest_ms);
 }
 
@@ -132,6 +161,8 @@ K32_EXPORT("k32_restored") int32_t k32_restored(void) {
 K32_EXPORT("k32_tick") int32_t k32_tick(uint32_t argument) {
     (void)argument;
     enter();
+    may_be_woken = 1;
+    is_file_current = 0;
     if (is_due(file_check_at_ms))
         follow_file();
     run();
@@ -175,8 +206,6 @@ int32_t k32_event(const char *topic, uint32_t length, const char *payload, uint3
             devices[device].has_events = 1;
             devices[device].poll_at_ms = now_ms;
         }
-    if (is_due(file_check_at_ms))
-        follow_file();
     run();
     rest();
     return 0;

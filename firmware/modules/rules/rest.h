@@ -5,6 +5,9 @@
 
 #include "rules.h"
 
+// An evaluation also keeps old times from wrapping.
+enum { LONGEST_REST_MS = 600000 };
+
 // Until this time no evaluation is needed, if `is_settled`.
 static uint32_t settled_until_ms;
 static uint8_t is_settled;
@@ -18,10 +21,10 @@ NOINLINE static uint32_t add_to_sum(uint32_t sum, const void *table, uint32_t by
     return sum;
 }
 
-// Of all that one evaluation leaves for the next.
+// Of all that one evaluation leaves for the next, except for the minute.
 NOINLINE static uint32_t sum_of_state(void) {
     const uint32_t count = program.header.devices;
-    uint32_t sum = minute + 3 * previous_minute + 5 * settled_levels + 7 * unread_levels + releases_due_at_ms;
+    uint32_t sum = 5 * settled_levels + 7 * unread_levels + releases_due_at_ms;
     sum = add_to_sum(sum, rules, program.header.rules * sizeof *rules);
     sum = add_to_sum(sum, values, program.header.readings * sizeof *values);
     sum = add_to_sum(sum, devices, count * sizeof *devices);
@@ -39,10 +42,13 @@ NOINLINE static void evaluate_and_settle(void) {
         return;
     }
     const uint32_t sum = sum_of_state();
-    nearest_ms = MINUTE_MS - 1 - (uint64_t)k32_unix_time_ms() % MINUTE_MS;
+    nearest_ms = LONGEST_REST_MS;
+    if (program.header.uses_clock)
+        nearest_ms = MINUTE_MS - 1 - (uint64_t)k32_unix_time_ms() % MINUTE_MS;
+    has_new_moment = 0;
     evaluate();
     settled_until_ms = now_ms + nearest_ms;
-    is_settled = sum == sum_of_state();
+    is_settled = !has_new_moment && sum == sum_of_state();
 }
 
 #endif

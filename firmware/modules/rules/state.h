@@ -29,7 +29,7 @@ typedef struct {
     uint16_t presses, manual_stamp, failing_since;
     // The "serial" of its last report, plus the commands of these rules that have advanced it since.
     uint16_t serial;
-    // The low bits of k32_pod_serial for its driver before the last read that had readings, or 0.
+    // The low bits of k32_pod_serial before the last read that had readings, or 0.
     uint16_t pod_serial;
     uint8_t brightness, new_presses;
     // The last read gave a report of the driver, the level of its output, or no readings.
@@ -50,6 +50,8 @@ typedef struct {
     // An output that waits for its interlock counts as on. It needs one grant, which is tried once for each
     // read.
     uint8_t needs_grant : 1, is_granted : 1;
+    // The node keeps the report, and `pod_serial` is that of the Device instead of its driver's pod.
+    uint8_t is_kept : 1;
 } Observed;
 
 // The last command for an output. A pending one is unconfirmed. `is_firm`: it has made the driver refuse
@@ -211,7 +213,7 @@ NOINLINE static void put_rule(uint32_t number) {
     else if (*text(program.rules[number - 1].name))
         put(text(program.rules[number - 1].name));
     else
-        put_number("rule ", number);
+        put_number(FLASH("rule "), number);
 }
 
 // A driver reads its members by splitting at commas.

@@ -11,10 +11,11 @@ enum { VERDICT_RENEWAL_MS = 20000 };
 // When the releases are renewed. A block is renewed like a hold.
 static uint32_t releases_due_at_ms;
 
+// NONE stands for any output.
 static int can_block(uint32_t device) {
     for (uint32_t i = 0; i < program.header.rules; i++)
         for (const Action *action = first_action(i); action; action = next_action(action))
-            if (has_flag(i, RULE_HOLDS) && is_block(action) && action->device == device)
+            if (has_flag(i, RULE_HOLDS) && is_block(action) && (action->device == device || device == NONE))
                 return 1;
     return 0;
 }
@@ -28,7 +29,10 @@ NOINLINE static int32_t send_verdict(uint32_t device, uint32_t rule, int blocks)
 }
 
 static void age_verdicts(void) {
-    if (!is_due(releases_due_at_ms))
+    int has_verdicts = can_block(NONE);
+    for (uint32_t device = 0; device < program.header.devices; device++)
+        has_verdicts |= sent[device].has_release_failed;
+    if (!has_verdicts || !is_due(releases_due_at_ms))
         return;
     releases_due_at_ms = now_ms + VERDICT_RENEWAL_MS;
     for (Sent *last = sent; last < sent + MAX_DEVICES; last++)

@@ -25,6 +25,7 @@ from kube32.deploy import (
     peer_checks,
     pushed_drivers,
     restarts,
+    rule_pods,
     secret_plan,
     service_name,
     workloads,
@@ -313,7 +314,7 @@ async def _add_rules(cluster: Cluster, plan: Plan, name: str, options: Options) 
         if not node_of(number):
             raise UserError(f"{name_of(number)} could be on several nodes; set its 'node'", file=file)
         plan.steps.append(await _step(cluster, plan, Entry(number, Place(file))))
-    for obj in (plan.rules.summary, plan.rules.pod):
+    for obj in (plan.rules.summary, rule_pods.pod_for(cluster, plan.rules)):
         current = await cluster.found(obj["kind"], name_of(obj))
         if current is not None and rules_of(current) != name:
             taken = f"{obj['kind'].lower()}/{pod_name(name)}"

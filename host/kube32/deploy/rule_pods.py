@@ -3,13 +3,14 @@
 import asyncio
 from collections.abc import Callable
 from contextlib import suppress
+from copy import deepcopy
 from http import HTTPStatus
 
 from kube32.client import rules as remote
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
 from kube32.console.errors import UserError
-from kube32.contract import NAMES
+from kube32.contract import NAMES, limits_for
 from kube32.deploy import guards
 from kube32.deploy.plan import rules_outcome
 from kube32.model.objects import (
@@ -23,6 +24,8 @@ from kube32.model.objects import (
     node_of,
 )
 from kube32.model.projects import project_of
+from kube32.model.releases import is_before
+from kube32.model.topics import topics_of
 from kube32.operations import rollout
 from kube32.operations.objects import MANAGER
 from kube32.rules import LABEL, Compiled, pod_name
@@ -49,6 +52,17 @@ def detail(compiled: Compiled, earlier_pod: Obj) -> str:
     return f"{rules_outcome(earlier_pod, compiled.pod)}{upgrade}: {overview(compiled)}"
 
 
+def pod_for(cluster: Cluster, compiled: Compiled) -> Obj:
+    """The pod in the form that this cluster's control plane accepts."""
+    if not is_before(cluster.version, "0.10"):
+        return compiled.pod
+    # Control planes of 0.9.0 limit the topics of rules, whose module then polls the other Devices.
+    pod = deepcopy(compiled.pod)
+    annotations = pod["metadata"]["annotations"]
+    annotations[NAMES.ann_topics] = ",".join(topics_of(annotations)[: limits_for("board").pod_topics])
+    return pod
+
+
 async def run(cluster: Cluster, compiled: Compiled, earlier_pod: Obj, report: Callable[[str], None]) -> None:
     """Starts or updates the pod, once the numbers run. `earlier_pod` is the one from before the command, or {}."""
     name = compiled.rule_set.name
@@ -62,7 +76,7 @@ async def run(cluster: Cluster, compiled: Compiled, earlier_pod: Obj, report: Ca
         await stop_for_restart(cluster, compiled)
     await cluster.client.apply("ConfigMap", compiled.summary, cluster.namespace, manager=MANAGER)
     if not is_kept:
-        await cluster.client.apply("Pod", compiled.pod, cluster.namespace, manager=MANAGER)
+        await cluster.client.apply("Pod", pod_for(cluster, compiled), cluster.namespace, manager=MANAGER)
     status = await _running(cluster, compiled, _UPDATE_S if is_kept and is_true(pod, "Ready") else _START_S)
     await guards.release(cluster, name, summary, compiled.summary)
     report(f"rules/{name} {detail(compiled, earlier_pod)}")
@@ -96,7 +110,8 @@ def _warn_about(cluster: Cluster, compiled: Compiled, status: Obj, earlier: Obj 
 
 
 async def _update(cluster: Cluster, compiled: Compiled) -> None:
-    changes = {key: annotation(compiled.pod, key) for key in (PROGRAM_ANNOTATION, NAMES.ann_topics)}
+    pod = pod_for(cluster, compiled)
+    changes = {key: annotation(pod, key) for key in (PROGRAM_ANNOTATION, NAMES.ann_topics)}
     patch = {"metadata": {"annotations": changes, "labels": labels_of(compiled.pod)}}
     await cluster.client.patch("Pod", name_of(compiled.pod), patch, cluster.namespace)
 

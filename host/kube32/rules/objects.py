@@ -11,7 +11,7 @@ from pathlib import Path, PurePosixPath
 
 from kube32.console.errors import UserError, about_file
 from kube32.console.findings import FIRST_ERROR, Errors, Place
-from kube32.contract import NAMES, limits_for
+from kube32.contract import NAMES
 from kube32.formats.text_files import TextError
 from kube32.formats.user_files import file_at
 from kube32.model.objects import Obj, annotation, labels_of, name_of, spec_of
@@ -229,11 +229,9 @@ def _pod(rule_set: RuleSet, program: bytes, node: str) -> Obj:
         "containers": [container],
         "volumes": [{"name": "rules", "downwardAPI": {"items": [item]}}],
     }
-    # The module polls the Devices beyond the smallest board's limit of topics.
-    subscribed = rule_set.devices[: limits_for("board").pod_topics]
     annotations = {
         NAMES.ann_tick_interval: "100ms",
-        NAMES.ann_topics: ",".join(NAMES.device_topic_prefix + name for name in subscribed),
+        NAMES.ann_topics: ",".join(NAMES.device_topic_prefix + name for name in rule_set.devices),
         **(
             {NAMES.ann_migration: "Never", NAMES.ann_pinned_to: node}
             if node

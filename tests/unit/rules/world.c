@@ -89,6 +89,8 @@ static uint8_t level[OUTPUTS];
 // For k32_idle_until and k32_pod_serial.
 static int64_t idle_until[PODS];
 static uint32_t has_hint[PODS], is_woken[PODS], serials[DEVICES], ticks_given;
+// The serials of the reports that the node keeps. Each event counts as a change.
+static uint32_t reports[DEVICES];
 #define RULES_BOOT boot[DEVICES]
 
 #define SLOT(type, of, entry) ((type)(uintptr_t)(FIRST_SLOT + (of) * SLOTS + (entry)))
@@ -139,14 +141,28 @@ static void wake_all(void) {
         is_woken[which] = 1;
 }
 
+// Wakes the rules if their file or a report has changed.
+static void announce_changes(void) {
+    static uint32_t announced;
+    uint32_t sum = mounted << 24;
+    for (uint32_t device = 0; device < DEVICES; device++)
+        sum += reports[device];
+    is_woken[RULES] |= sum != announced;
+    announced = sum;
+}
+
 // Gives the present pod a tick, unless it is idle.
 static int32_t tick(void) {
+    if (pod == RULES)
+        announce_changes();
     if (has_hint[pod] && !is_woken[pod] && k32_time_ms() < idle_until[pod])
         return 0;
     has_hint[pod] = is_woken[pod] = 0;
     serials[pod] += pod < OUTPUTS;
     ticks_given++;
-    return SLOT(Call1, pod, TICK)(0);
+    const int32_t result = SLOT(Call1, pod, TICK)(0);
+    reports[pod] += pod < OUTPUTS && !has_hint[pod];
+    return result;
 }
 
 void EXPORT(k32_idle_until)(uint32_t time_ms) {
@@ -156,9 +172,14 @@ void EXPORT(k32_idle_until)(uint32_t time_ms) {
 
 int32_t EXPORT(k32_pod_serial)(uint32_t name, uint32_t length) {
     uint32_t device = 0;
-    read_word(name, length - sizeof "driver");
+    read_word(name, sizeof "device/" - 1);
+    const int is_for_device = is_word("device/");
+    read_word(is_for_device ? name + sizeof "device/" - 1 : name, length - sizeof "driver");
     while (!is_word(names[device]))
         device++;
+    const int is_kept = device >= LAMP || !shared.code_length; // not that of a Python driver
+    if (is_for_device)
+        return is_kept ? (int32_t)reports[device] + 1 : 0;
     return (int32_t)serials[device] + 1;
 }
 
@@ -177,6 +198,7 @@ static void deliver(uint32_t to, int is_event) {
         SLOT(Call4, to, EVENT)(at, length, at, 0);
     else
         SLOT(Call2, to, HANDLE)(at, length);
+    reports[to] += to < OUTPUTS && !is_get;
     serials[to] += to < OUTPUTS && !(is_get && has_hint[to]);
     pod = caller;
 }
@@ -360,6 +382,7 @@ int32_t EXPORT(k32_resp_write)(uint32_t at, uint32_t length) {
 
 int32_t EXPORT(k32_publish)(uint32_t topic, uint32_t topic_length, uint32_t data, uint32_t length) {
     pending |= 1u << pod;
+    reports[pod]++;
     return 0;
 }
 
@@ -458,7 +481,7 @@ static void start(uint32_t which) {
 static void power_on(int32_t sensors) {
     for (uint32_t device = AIR; device < DEVICES; device++) {
         boot[device] = now - 1;
-        serials[device]++;
+        reports[device]++;
         if (sensors && device != BUTTON)
             sensed[device] = sensors;
     }
@@ -480,11 +503,11 @@ static void perform(Step step) {
     switch (step.operation) {
     case SENSE:
         sensed[step.target] = step.value, pending |= 1u << step.target;
-        serials[step.target]++;
+        reports[step.target]++;
         break;
     case PRESS:
         presses++, pending |= 1u << BUTTON;
-        serials[BUTTON]++;
+        reports[BUTTON]++;
         break;
     case COMMAND:
         send_command(step.target, step.value);
