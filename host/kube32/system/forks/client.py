@@ -109,7 +109,7 @@ class ForkServer:
         with theirs:
             command = [*_PYTHON, self._module]
             server = subprocess.Popen(
-                command, stdin=theirs, stdout=silent, stderr=silent, **processes.DETACHED
+                command, stdin=theirs.fileno(), stdout=silent, stderr=silent, **processes.DETACHED
             )
         return server, ours
 
