@@ -2,6 +2,7 @@
 
 from collections.abc import AsyncIterable, AsyncIterator, Mapping
 from dataclasses import dataclass, field
+from functools import lru_cache
 from typing import Any
 from urllib.parse import parse_qs, unquote_to_bytes
 
@@ -12,6 +13,12 @@ from kube32.contract import text
 
 _MAX_PARAMETERS = 256
 _NO_QUERY: dict[str, list[str]] = {}
+
+
+@lru_cache(64)
+def _parse_query(query: str) -> dict[str, list[str]]:
+    """Requests with the same query share the result, so nobody may change it. Raises ValueError."""
+    return parse_qs(query, keep_blank_values=True, errors="strict", max_num_fields=_MAX_PARAMETERS)
 
 
 def decode_segment(segment: str, *, slashes: bool = False) -> str:
@@ -104,12 +111,7 @@ class Request:
         """The decoded query parameters. Raises ApiFailure 400 if they are not UTF-8 or too many."""
         if self._query is None:
             try:
-                self._query = parse_qs(
-                    self.query_string,
-                    keep_blank_values=True,
-                    errors="strict",
-                    max_num_fields=_MAX_PARAMETERS,
-                )
+                self._query = _parse_query(self.query_string)
             except ValueError as e:
                 cause = "it is not UTF-8" if isinstance(e, UnicodeError) else e
                 raise bad_request(text.requests.bad_query(cause=cause)) from None

@@ -2,6 +2,7 @@
 
 import re
 from fractions import Fraction
+from functools import lru_cache
 
 from kube32.contract import texts
 
@@ -46,6 +47,7 @@ def _exact_ms(text: str) -> Fraction:
     return total
 
 
+@lru_cache(64)
 def duration_ms(text: str | None) -> int | None:
     """Returns the milliseconds of a duration, None if it is missing or not one."""
     try:

@@ -2,6 +2,7 @@
 
 import asyncio
 from collections.abc import AsyncIterable, AsyncIterator, Mapping, Sequence
+from functools import lru_cache
 from typing import Any
 from urllib.parse import urlencode
 
@@ -47,6 +48,12 @@ class InProcessResponse(ClientResponse):
             closer = getattr(self._body, "aclose", None)
             if closer is not None:
                 await closer()
+
+
+@lru_cache(64)
+def _encoded(*query: tuple[str, str]) -> str:
+    """A node repeats the same few queries with each event."""
+    return urlencode(query)
 
 
 class InProcessTransport(Transport):
@@ -109,7 +116,9 @@ class InProcessTransport(Transport):
         return Request(
             method,
             path,
-            query_string=urlencode(query) if query else inline,
+            query_string=_encoded(*(query.items() if isinstance(query, Mapping) else query))
+            if query
+            else inline,
             query_part="" if query else mark + inline,
             headers=all_headers,
             body=body,

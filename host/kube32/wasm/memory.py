@@ -22,7 +22,7 @@ class PodMemory:
 
     def holds(self, pointer: int, length: int) -> bool:
         """Whether the range is inside the memory."""
-        return self._memory.holds(pointer, length)
+        return pointer + length <= self._memory.size or self._memory.holds(pointer, length)
 
     def read(self, pointer: int, length: int) -> bytes:
         """A copy of a range that `holds`."""

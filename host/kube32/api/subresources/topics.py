@@ -55,6 +55,8 @@ async def handle(cluster: Cluster, request: Request, info: RequestInfo) -> Respo
         targets = _targets(cluster.store, hearers, viewing, topic, origin, request.q("local"))
     if topic.startswith(NAMES.device_topic_prefix):
         cluster.device_event(info.namespace, topic.removeprefix(NAMES.device_topic_prefix), payload)
+    if not targets:
+        return Response(200, orjson.dumps({"delivered": 0}))
     path = f"/events/{quote(info.namespace, safe='')}/{quote(topic, safe='')}"
     counts = await asyncio.gather(
         *(

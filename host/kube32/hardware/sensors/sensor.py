@@ -3,6 +3,7 @@
 import math
 from abc import ABC, abstractmethod
 from collections.abc import Callable
+from functools import cache
 from typing import ClassVar
 
 from kube32.hardware.errors import NODEV
@@ -14,13 +15,18 @@ def counts(value: float, most: int) -> int:
     return max(0, min(most, math.floor(value + 0.5)))
 
 
+@cache
+def _crc8_step(crc: int) -> int:
+    for _ in range(8):
+        crc = (crc << 1 ^ (0x31 if crc & 0x80 else 0)) & 0xFF
+    return crc
+
+
 def crc8(data: bytes) -> int:
     """The CRC of Sensirion and Aosong."""
     crc = 0xFF
     for byte in data:
-        crc ^= byte
-        for _ in range(8):
-            crc = (crc << 1 ^ (0x31 if crc & 0x80 else 0)) & 0xFF
+        crc = _crc8_step(crc ^ byte)
     return crc
 
 

@@ -13,6 +13,7 @@ import time
 from collections import deque
 from collections.abc import Callable
 from dataclasses import dataclass, field
+from functools import lru_cache
 from urllib.parse import quote
 
 import orjson
@@ -92,6 +93,7 @@ async def announce_viewers(client: ApiClient, namespace: str) -> None:
         await response.read()
 
 
+@lru_cache(256)
 def _path_of(namespace: str, topic: str) -> str:
     return f"/apis/kube32.io/v1/namespaces/{quote(namespace, safe='')}/topics/{quote(topic, safe='')}"
 

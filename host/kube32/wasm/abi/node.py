@@ -80,13 +80,15 @@ class NodeFunctions:
         """The full length of the value. A 0 byte goes behind it if there is room."""
         if not 0 < length <= _KEY_BYTES:
             return _FAULT
-        if not (self._memory.holds(key, length) and self._memory.holds(out, capacity)):
+        source, target = self._memory.part(key, length), self._memory.part(out, capacity)
+        if source is None or target is None:
             return _FAULT
-        name = self._memory.read(key, length)
-        value = self._own_variable(name) or self._env.get(name)
+        name = bytes(source)
+        value = (name in (_GUARDS, _IDLE) and self._own_variable(name)) or self._env.get(name)
         if value is None:
             return _UNSET
-        self._memory.write(out, (value + b"\0")[:capacity])
+        terminated = (value + b"\0")[:capacity]
+        target[: len(terminated)] = terminated
         return len(value)
 
     def _own_variable(self, name: bytes) -> bytes:
