@@ -5,6 +5,7 @@ Users add their own in a folder that they name. A mistake in such a file is a Us
 
 import os
 from dataclasses import dataclass, field, replace
+from functools import cache
 from pathlib import Path
 from stat import S_ISREG
 from typing import Any
@@ -170,7 +171,13 @@ def board(name: str, own: Path | None = None) -> Board:
     if name not in files:
         known = f"the boards are {', '.join(names(own))}" if files else f"{FOLDER} has no board files"
         raise UserError(f'unknown board "{name}"; {known}')
-    return read(files[name])
+    return _read_shipped(files[name]) if files[name].parent == FOLDER != own else read(files[name])
+
+
+@cache
+def _read_shipped(path: Path) -> Board:
+    """Only a user's board files can change while a command runs."""
+    return read(path)
 
 
 def for_qemu(physical: Board) -> Board:

@@ -1,7 +1,11 @@
 """What a container asks for beside CPU and memory, as the grants of the pod ABI."""
 
+from functools import lru_cache
+
 from kube32.contract import ABI
 from kube32.model.objects import Obj, annotation
+
+_ANNOTATIONS = tuple((name, key) for name, grant in ABI.grants.items() for key in grant.annotations)
 
 
 def grants_of(container: Obj, pod: Obj | None = None) -> frozenset[str]:
@@ -14,11 +18,14 @@ def grants_of(container: Obj, pod: Obj | None = None) -> frozenset[str]:
     asked = {str(name) for name, amount in named.items() if str(amount) != "0"}
     security = container.get("securityContext") or {}
     capabilities = {str(c) for c in (security.get("capabilities") or {}).get("add") or ()}
-    return frozenset(
-        name
-        for name, grant in ABI.grants.items()
-        if grant.asked(asked, capabilities) or any(annotation(pod or {}, key) for key in grant.annotations)
-    )
+    annotated = (name for name, key in _ANNOTATIONS if annotation(pod or {}, key))
+    return _asked_for(frozenset(asked), frozenset(capabilities)).union(annotated)
+
+
+@lru_cache(maxsize=256)
+def _asked_for(resources: frozenset[str], capabilities: frozenset[str]) -> frozenset[str]:
+    """The check of a board's capacity asks hundreds of times for the same few containers."""
+    return frozenset(name for name, grant in ABI.grants.items() if grant.asked({*resources}, {*capabilities}))
 
 
 def grant_named(device: str) -> str | None:

@@ -23,6 +23,7 @@ _DEPLOYED_KINDS = ("ConfigMap", "Deployment", "Device", "Event", "Node", "Pod", 
 def _preload(command: Sequence[str]) -> None:
     """A run that has only `k32node` does not pay for the simulator's modules."""
     import_module("kube32.sim.command")
+    from kube32.boards import catalog
     from kube32.sim import boards
 
     module, *arguments = command
@@ -30,6 +31,8 @@ def _preload(command: Sequence[str]) -> None:
         return
     if _starts_simulator(arguments):
         _load_simulator()
+    for name in set(catalog.names()).intersection(arguments):
+        catalog.board(name)
     if os.environ.get(boards.PROGRAM_VARIABLE) and not {"--board", "--control-plane"}.isdisjoint(arguments):
         boards.named_image()
 
