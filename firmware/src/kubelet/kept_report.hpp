@@ -1,5 +1,5 @@
 // Tells when the report of a built-in driver changes, so that rules need not poll it. `KeptReport` in
-// host/kube32/kubelet/state/kept_report.py gives the same results.
+// host/kube32/kubelet/calls/kept_report.py gives the same results.
 //
 // A built-in driver that calls k32_idle_until in a tick also publishes in each tick that changes its report.
 // An output's event lacks a part of that report, so the node requests the report when such an event repeats.

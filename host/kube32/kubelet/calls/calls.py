@@ -6,7 +6,7 @@ from http import HTTPStatus
 
 from kube32.contract import Limits, text
 from kube32.formats.k32s import HeldEvent
-from kube32.kubelet.state.kept_report import KeptReport
+from kube32.kubelet.calls.kept_report import KeptReport
 from kube32.wasm import Place, Trap
 
 

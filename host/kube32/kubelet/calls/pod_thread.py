@@ -50,9 +50,9 @@ from kube32.kubelet.calls._idling import Idling, now_ms
 from kube32.kubelet.calls._socket_requests import SocketRequests
 from kube32.kubelet.calls.calls import Exit, Exits, NotDelivered, RunSettings
 from kube32.kubelet.calls.doorbell import new_doorbell
+from kube32.kubelet.calls.kept_report import KeptReport, News
 from kube32.kubelet.calls.queues import Backlog, Waiting
 from kube32.kubelet.calls.threads import NodeThreads, ThreadTime
-from kube32.kubelet.state.kept_report import KeptReport, News
 from kube32.system import virtual_time
 from kube32.wasm import Call, HttpCall, Instance, NotStarted, PodExit, Trap
 

@@ -4,9 +4,9 @@ from collections.abc import Callable, Collection
 
 from kube32.contract import NAMES, text
 from kube32.formats.k32s import HeldEvent
+from kube32.kubelet.calls.kept_report import DRIVER_SUFFIX, News
 from kube32.kubelet.pods.container import Container
 from kube32.kubelet.pods.worker import PodWorker
-from kube32.kubelet.state.kept_report import DRIVER_SUFFIX, News
 from kube32.model.objects import Obj
 
 

@@ -15,6 +15,7 @@ from kube32.formats.k32s import HeldEvent
 from kube32.formats.mqtt_filters import is_topic
 from kube32.formats.quantity import whole_quantity
 from kube32.kubelet.calls.calls import RunSettings
+from kube32.kubelet.calls.kept_report import DRIVER_SUFFIX, KeptReport, News
 from kube32.kubelet.calls.logs import ContainerLog
 from kube32.kubelet.inputs.config import ConfigSource, SavedSource, arguments, environment
 from kube32.kubelet.inputs.downward import ConfigError
@@ -29,7 +30,6 @@ from kube32.kubelet.pods.refresher import Refresher
 from kube32.kubelet.pods.restore import StateSource
 from kube32.kubelet.pods.stored import load_claims, load_config, store_claims, store_config
 from kube32.kubelet.state.context import PodContext
-from kube32.kubelet.state.kept_report import DRIVER_SUFFIX, KeptReport, News
 from kube32.kubelet.state.node_services import NodeServices
 from kube32.model.blockers import blockers_of
 from kube32.model.call_rules import interval_ms, rules_of

@@ -9,13 +9,13 @@ from kube32.client.events import EventRecorder
 from kube32.contract import Limits
 from kube32.hardware.board import Board
 from kube32.kubelet._sockets.pool import SocketPool
+from kube32.kubelet.calls.kept_report import News
 from kube32.kubelet.calls.threads import NodeThreads
 from kube32.kubelet.inputs.config_watches import ConfigWatches
 from kube32.kubelet.inputs.downward import NodeFacts
 from kube32.kubelet.inputs.images import Images
 from kube32.kubelet.inputs.storage import NodeStorage
 from kube32.kubelet.inputs.volumes import Volumes
-from kube32.kubelet.state.kept_report import News
 from kube32.kubelet.state.publisher import DeliverLocally
 from kube32.kubelet.state.saved_states import SavedStates
 from kube32.net.service_call import Caller, ServiceCall
