@@ -31,6 +31,17 @@ WATCHER = """(module (import "env" "k32_idle_until" (func $until (param i32)))
     (i32.store (i32.const 8) (call $serial (i32.const 16) (i32.const 11)))
     (call $begin (i32.const 200) (i32.const 0) (i32.const 0))
     (drop (call $write (i32.const 0) (i32.const 12))) (call $idle) (i32.const 0)))"""
+# A driver that never returns from its first tick after a POST.
+HANGER = """(module (import "env" "k32_idle_until" (func $until (param i32)))
+  (import "env" "esp32_delay_ms" (func $delay (param i32))) (memory (export "memory") 1)
+  (func (export "k32_alloc") (param i32) (result i32) (i32.const 64))
+  (func (export "k32_tick") (param i32) (result i32)
+    (if (i32.load (i32.const 0)) (then (loop (call $delay (i32.const 5000)) (br 0))))
+    (call $until (i32.const 0)) (i32.const 0))
+  (func (export "k32_handle") (param i32 i32) (result i32)
+    (if (i32.eq (i32.load8_u (i32.const 64)) (i32.const 80)) (then (i32.store (i32.const 0) (i32.const 1))))
+    (i32.const 0)))"""
+MANY_TOPICS = ",".join(f"device.d{number}" for number in range(65))
 Seen = namedtuple("Seen", "ticks events serial")
 
 
@@ -44,18 +55,24 @@ def desk(tmp_path_factory, control_plane_kind):
         cluster.close()
 
 
-def pod(name, annotations):
-    code = {NAMES.ann_wasm_base64: base64.b64encode(wasmtime.wat2wasm(WATCHER)).decode()}
+def pod(name, annotations, device="away"):
+    """The name of the Device must have four letters."""
+    wasm = wasmtime.wat2wasm(WATCHER.replace("away", device))
+    code = {NAMES.ann_wasm_base64: base64.b64encode(wasm).decode()}
     container = {"name": "c", "image": f"{NAMES.image_inline}watcher"}
     container["securityContext"] = {"capabilities": {"add": ["SERVICE_CALL"]}}
     spec = {"nodeName": "control", "containers": [container]}
     return {"metadata": {"name": name, "annotations": annotations | code}, "spec": spec}
 
 
+def seen_by(desk, name):
+    status, _, body = desk.cluster.http("GET", f"{CORE}/pods/{name}/proxy/")
+    return Seen(*struct.unpack("<3i", body)) if status == 200 else Seen(0, 0, 0)
+
+
 def test_a_watcher_hears_of_changes_and_a_subscriber_of_every_reading(desk):
     def seen():
-        status, _, body = desk.cluster.http("GET", f"{CORE}/pods/watcher/proxy/")
-        return Seen(*struct.unpack("<3i", body)) if status == 200 else Seen(0, 0, 0)
+        return seen_by(desk, "watcher")
 
     def await_repeats():
         def uptime_ms():
@@ -77,7 +94,8 @@ def test_a_watcher_hears_of_changes_and_a_subscriber_of_every_reading(desk):
         return now.serial != before.serial and now.ticks + now.events > before.ticks + before.events
 
     heard = desk.listen("device.away")
-    annotations = {NAMES.ann_topics: "device.away", NAMES.ann_tick_interval: "50ms"}
+    annotations = {NAMES.ann_topics: f"{MANY_TOPICS},device.away", NAMES.ann_rules_program: "AA=="}
+    annotations[NAMES.ann_tick_interval] = "50ms"
     assert desk.send("POST", f"{CORE}/pods", pod("watcher", annotations))[0] == 201
     flag = {
         "metadata": {"name": "away"},
@@ -108,8 +126,29 @@ def test_a_watcher_hears_of_changes_and_a_subscriber_of_every_reading(desk):
     desk.cluster.until("a call for the driver's stop", lambda: is_told_since(before) and not seen().serial)
 
 
+def test_the_report_of_a_driver_that_hangs_is_not_kept(desk, control_plane_kind):
+    module = desk.cluster.folder / "driver-number.wasm"
+    module.write_bytes(wasmtime.wat2wasm(HANGER))
+    desk.cluster.cli("push", str(module))
+    assert (
+        desk.send("POST", f"{CORE}/pods", pod("guard", {NAMES.ann_topics: "device.hung"}, "hung"))[0] == 201
+    )
+    spec = {"driver": "number", "nodeName": "control", "intervalMs": 100, "memory": "64Ki"}
+    assert desk.send("POST", DEVICES, {"metadata": {"name": "hung"}, "spec": spec})[0] == 201
+    desk.wait(f"{DEVICES}/hung", lambda device: device["status"]["phase"] == "Running")
+    # The simulator keeps only the reports of its own drivers.
+    is_kept = control_plane_kind == "firmware"
+    desk.cluster.until("the watcher's tick", lambda: seen_by(desk, "guard").ticks)
+    desk.cluster.until("the serial", lambda: bool(seen_by(desk, "guard").serial) == is_kept)
+    desk.send("POST", f"{CORE}/pods/hung-driver/proxy/", {})
+    desk.cluster.until("no serial", lambda: not seen_by(desk, "guard").serial)
+    desk.cluster.until("an event", lambda: bool(seen_by(desk, "guard").events) == is_kept)
+    assert desk.send("DELETE", f"{DEVICES}/hung")[0] in (200, 202)
+    desk.send("DELETE", f"{CORE}/pods/hung-driver?gracePeriodSeconds=0")
+
+
 def test_only_rules_may_exceed_the_limit_of_topics(desk):
-    topics = {NAMES.ann_topics: ",".join(f"device.d{number}" for number in range(65))}
+    topics = {NAMES.ann_topics: MANY_TOPICS}
     path = f"{CORE}/pods?dryRun=All"
     assert desk.send("POST", path, pod("other", topics))[0] == 422
     assert desk.send("POST", path, pod("rules", topics | {NAMES.ann_rules_program: "AA=="}))[0] == 201
