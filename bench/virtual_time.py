@@ -87,7 +87,7 @@ def _test(folder: Path, seconds: int, options: tuple[str, ...], variables: Mappi
     """Runs a test that lets this much time pass after a warm-up."""
     steps = ["clock: 2027-06-02 05:50", "advance: 1ms", f"advance: {_WARM_UP_S}s", f"advance: {seconds}s"]
     (folder / "test.yaml").write_text("steps:\n" + "".join(f"- {step}\n" for step in steps))
-    command = [BIN / "kube32-cli", "test", folder, *options]
+    command: list[str | Path] = [BIN / "kube32-cli", "test", folder, *options]
     printed, readings = "", [_descendants_cpu_s()]
     with subprocess.Popen(
         command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, env={**os.environ, **variables}
