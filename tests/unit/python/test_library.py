@@ -181,9 +181,11 @@ def test_a_driver_reports_describes_and_acts():
         "on": True,
     }
     assert 'kube32_device_reading{device="air",reading="on"} 1\n' in pod.request("GET /air/metrics")[1]
-    assert [
-        json.loads(event)["readings"]["on"] for topic, event in pod.published if topic == "device.air"
-    ] == [False, True]
+    assert [json.loads(event)["readings"] for topic, event in pod.published if topic == "device.air"] == [
+        {"on": False, "level_pct": 20},
+        {"on": True, "level_pct": 20},  # the change of the output precedes the next reading
+        {"on": True, "level_pct": 3},
+    ]
 
 
 @pytest.mark.parametrize(
