@@ -98,6 +98,22 @@ def test_a_level_that_a_failed_command_takes_back_is_published():
     assert device.changes("a") + device.changes("b") == [(0, True), (0, False)]
 
 
+def test_an_event_that_fails_does_not_interrupt_a_pulse():
+    source = """
+    import kube32._driver_core as core
+    usual, errors = core.publish, []
+    def publish():
+        if errors:
+            raise errors.pop()
+        usual()
+    core.publish = publish
+    driver.output(lambda on: (uart.write("ON;" if on else "OFF;"), on and errors.append(MemoryError())))
+    """
+    device = settled("    from kube32 import driver\n    uart = driver.uart()" + source)
+    assert device.send(ON, for_s=0.01)["ok"]
+    assert device.board.uarts[1].sent.endswith(b"ON;OFF;")
+
+
 def test_a_python_driver_offers_a_large_report_before_its_notice():
     device = settled(f"{RELAYS}    driver.readings(note='text')(lambda: dict(note='x' * 1100))")
     device.timeline.clear()

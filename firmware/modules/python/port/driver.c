@@ -53,7 +53,7 @@ static uint32_t write_count;
 // A hash of DEVICE_GUARDS that is never 0, or 0 before the first check.
 static uint32_t guards_key;
 // `must_check_guards`: the node may have woken the pod for a change that concerns an output.
-static bool has_new_guards, must_check_guards, has_unpublished_write;
+static bool must_check_guards, has_unpublished_write;
 
 NOINLINE void replace_heap_keeping_output(void (*replace)(void)) {
     PythonOutput kept;
@@ -128,14 +128,11 @@ static int publish_output(OutputPart *part) {
     return 0;
 }
 
-// An exception such as MemoryError must not interrupt a command. The library's tick then tries again.
 NOINLINE static void publish_writes(void) {
-    nlr_buf_t handler;
-    if (has_unpublished_write && nlr_push(&handler) == 0) {
+    if (has_unpublished_write) {
+        has_unpublished_write = false;
         mp_call_function_1(CALLS[CALL_PUBLISH], owner_of(first_part));
-        nlr_pop();
     }
-    has_unpublished_write = false;
 }
 
 static char *state_buffer(uint32_t bytes) {
@@ -170,11 +167,14 @@ void look_for_new_guards(void) {
         return;
     }
     const uint32_t key = hash_guards();
-    has_new_guards |= !key || key != guards_key;
-    guards_key = key;
-    for (const OutputPart *part = first_part; part; part = part->next) {
-        must_check_guards |= has_new_guards || is_contested(&part->state);
+    const uint16_t overdue_ms = k32_time_ms() - GUARDS_MS;
+    for (OutputPart *part = first_part; part; part = part->next) {
+        if (!key || key != guards_key || is_contested(&part->state)) {
+            part->state.guards_read_at_ms = overdue_ms; // so that tick_output reads them
+            must_check_guards = true;
+        }
     }
+    guards_key = key;
 }
 
 int32_t expiry_left_ms;
@@ -207,24 +207,13 @@ bool has_missed_limit(void) {
     return false;
 }
 
-void tick_outputs(const void *unused) {
+NOINLINE void tick_outputs(const void *unused) {
     (void)unused;
-    if (!started_parts()) {
-        return;
-    }
-    for (const OutputPart *part = first_part; part; part = part->next) {
-        end_shared_outputs(part); // reading the guards would end a missed limit without its shared pins
-    }
-    const bool must_check = must_check_guards;
     must_check_guards = false;
-    for (OutputPart *part = first_part; part && must_check; part = part->next) {
-        if (has_new_guards || is_contested(&part->state)) {
-            read_guards(&part->state);
-        }
+    if (started_parts()) {
+        tick_parts(TICK_MS);
+        publish_writes();
     }
-    has_new_guards = false;
-    tick_parts(TICK_MS);
-    publish_writes();
 }
 
 void tick_driver(const void *unused) {

@@ -69,7 +69,7 @@ void print_briefly(const mp_print_t *print, mp_obj_t exception) {
     mp_obj_print_helper(&(mp_print_t){&brief, write_brief}, exception, PRINT_EXC);
 }
 
-int32_t summary_left_ms(void) {
+__attribute__((noinline)) int32_t summary_left_ms(void) {
     if (!MP_STATE_VM(last_failure) || now_s() - failures.failed_s > REMINDING_S) {
         return LONGEST_REST_MS;
     }

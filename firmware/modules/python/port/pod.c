@@ -399,7 +399,7 @@ static bool run_handler(void (*work)(const void *), const void *argument) {
 }
 
 // When the next thread, timer or output is due.
-static int64_t next_due_ms(void) {
+__attribute__((noinline)) static int64_t next_due_ms(void) {
     const int64_t timers_due_ms = MIN(timer_due_ms[TIMER_HANDLER], timer_due_ms[TIMER_CALLBACK]);
     const int64_t driver_ms = driver_due_ms(), own_due_ms = MIN(driver_ms, due_ms(THREAD_JOB));
     const int64_t others_due_ms = is_job_holding() ? NEVER : MIN(due_ms(THREAD_MAIN), timers_due_ms);
@@ -407,7 +407,7 @@ static int64_t next_due_ms(void) {
 }
 
 // Lets the node skip the ticks in which nothing is due. The early ticks begin one interval before `due`.
-static void rest(int64_t due, int64_t now) {
+__attribute__((noinline)) static void rest(int64_t due, int64_t now) {
     const int32_t left_ms = due <= now ? 0 : MIN(due - now, LONGEST_REST_MS);
     const int32_t summary_ms = summary_left_ms();
     int32_t rest_ms = left_ms < TICK_MS ? left_ms : left_ms - (TICK_MS - 1);

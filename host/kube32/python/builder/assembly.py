@@ -55,6 +55,15 @@ _RARELY_USED = re.compile(
     r"|framebuf_(poly|ellipse)|mp_print_mp_int|stream_read$|mp_parse_num_integer|bytes_make_new|hashlib_sha256_digest"
     r"|dict_update|mp_obj_int_(to_bytes_impl|make_new)|calc_size_items|deliver|array_construct|re_exec_helper|words_of"
     r"|command_of_entry|mp_obj_new_int_from_float|mp_obj_str_make_new|build_table|bytearray_make_new"
+    r"|tick_outputs|publish_writes|(resume_)?rest$|next_due_ms|summary_left_ms|has_missed_limit|k32_(stop|alloc|handle)"
+    r"|write_(brief|wrapped)|error_function|decimal_of|(mp_)?decompress_|hook$|mp_obj_attrtuple_print|dict_fromkeys"
+    r"|draw_ellipse|framebuf_scroll|(finish|repeat)_saves|start_program|(?!mp_obj_instance_|range_).*_make_new$"
+    r"|mod_random_|iobase_|task_|mp_obj_dict_copy|stream_|.*_rehash|mp_print_float|mpz_clone|file_|special_gamma"
+    r"|mp_math_(factorial|frexp|modf|ldexp)|longest_wait|output_state|observe$|locate|print_briefly|fill_lines"
+    r"|save_driver_levels|reset_schedule|open_(archive|descriptor)|push_rule|make_node_|mp_builtin___repl|gc_threshold"
+    r"|object___|property_(deleter|setter|getter)|legacy_framebuffer|dict_popitem|slice_indices|check_for_special"
+    r"|native_base_init|mp_encode_uint|disown_pins|cut_name|control_of|store_number|gen_(resume_and|instance_close)"
+    r"|resume_main|micropython_attribute|mp_builtin_repr|namedtuple_attr|match_groups|struct_calcsize|get_variable"
 )
 _NOTICES = {
     "re1.5 (BSD-3-Clause)": ("lib/re1.5/re1.5.h", r"// Copyright.*?LICENSE file\."),

@@ -246,6 +246,12 @@ def carry_out(name: str, entries: list[tuple], members: dict, refusal: str | Non
     return status, cause.error if isinstance(cause, Output) else cause or ""
 
 
-_k32driver.bind(
-    Output.write, Output.claim, lambda output: output.publish(), lambda output: output.driver.publish()
-)
+def _publish_now(output: Output) -> None:
+    """An exception such as MemoryError must not interrupt a command. The driver's tick then tries again."""
+    try:
+        output.driver.publish()
+    except Exception:
+        return
+
+
+_k32driver.bind(Output.write, Output.claim, lambda output: output.publish(), _publish_now)
