@@ -139,7 +139,7 @@ class Session:
             result.problems += await steps.last_pin_changes()
             return
         result.problems = [_message_of(error)]
-        if step is None and self.board_note:
+        if step is None and self.board_note and steps.nodes.time.fault is None:
             result.problems.append(self.board_note)
         if step and isinstance(step.action, Wait) and step.action.kind == "text":
             with suppress(*_FAILURES):
