@@ -33,7 +33,7 @@ class Idling:
 
     @property
     def has_hint(self) -> bool:
-        """Whether the present or last call has called k32_idle_until."""
+        """Whether the present or last call has declared until when the pod is idle."""
         return self._idleness.until_ms is not None
 
     def close(self) -> None:

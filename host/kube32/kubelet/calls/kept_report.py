@@ -1,6 +1,6 @@
 """Tells when the report of a built-in driver changes, so that rules need not poll it.
 
-A built-in driver that calls k32_idle_until in a tick also publishes in each tick that changes its report. An output's
+A built-in driver that declares itself idle in a tick also publishes in each tick that changes its report. An output's
 event lacks a part of that report, so the node requests the report when such an event repeats.
 firmware/src/kubelet/kept_report.hpp gives the same results.
 """

@@ -187,7 +187,7 @@ class PodThread:
 
     @property
     def watches_reports(self) -> bool:
-        """Whether the pod has passed a Device to k32_pod_serial."""
+        """Whether the pod has asked for the serial of a Device."""
         return self.instance.services.idleness.watches_reports
 
     @property
