@@ -107,7 +107,6 @@ static void log_outside_change(uint32_t device, int has_restarted, int is_new_co
     put_device("", device);
     put(seen->is_on ? FLASH(" is on") : FLASH(" is off"));
     const int has_lost = has_reason(FLASH("interlock")) || has_reason(FLASH("no_arbiter"));
-    // The driver's clock does not show a restart that the rules notice late.
     const int is_new_driver = has_restarted || has_reason(FLASH("start"));
     put(is_new_command               ? FLASH(": a manual command")
         : has_lost                   ? FLASH(": an interlock")
@@ -261,7 +260,9 @@ NOINLINE static int32_t read_report(uint32_t device) {
 static void observe(uint32_t device, uint32_t start_ms) {
     Observed *state = &devices[device];
     const int64_t uptime_ms = number_in(&report, FLASH("uptime_ms"));
-    const int has_restarted = follow_uptime(state, uptime_ms);
+    // The driver's clock does not show a restart that the rules notice late, but a lost "on" does.
+    const int has_lost_level = state->is_on && !is_true_in(&levels, "on") && has_reason(FLASH("start"));
+    const int has_restarted = follow_uptime(state, uptime_ms) | has_lost_level;
     if (!state->has_level && is_renewed(sent[device].mode))
         sent[device].renew_at_ms = now_ms;
     if (has_restarted) {

@@ -79,6 +79,16 @@ def test_the_log_has_the_changes_that_no_rule_has_announced():
     ]
 
 
+def test_a_state_returns_after_a_restart_that_the_drivers_clock_does_not_show():
+    site = Site(rules("when: air.temperature_c > 20, then: relay on"))
+    site.run(0.5)
+    assert site.level("relay") == 100
+    site.start_driver("relay")
+    site.freeze(2)
+    site.run(6)
+    assert site.level("relay") == 100
+
+
 def test_the_log_blames_no_time_limit_for_a_restart_that_the_rules_have_missed():
     site = Site(rules("when: button.pressed, then: relay on"))
     site.click()
