@@ -11,6 +11,7 @@ from contextlib import asynccontextmanager, suppress
 
 from kube32.contract import Limits, text
 from kube32.kubelet.held import notes
+from kube32.kubelet.pods import under_test
 from kube32.kubelet.pods.container import Container
 from kube32.kubelet.pods.freezer import Force, Freezer, FreezeTimeout, FrozenState, NotMovable
 from kube32.kubelet.pods.kept import KeptState
@@ -43,6 +44,8 @@ class Keeper:
 
     async def resumed(self) -> None:
         """Returns when the pods that were saved at the last stop go on, except those that wait for something."""
+        if under_test.is_held():
+            return
         await asyncio.gather(
             *(
                 self._restored(c)

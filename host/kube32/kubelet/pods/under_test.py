@@ -14,14 +14,15 @@ HOLD_VARIABLE = "KUBE32_HOLD_PODS"
 _LOOK_S = 0.02
 
 
-def _is_held() -> bool:
+def is_held() -> bool:
+    """Whether a test in real time is setting the inputs of a node that it has restarted."""
     file = os.environ.get(HOLD_VARIABLE, "")
     return bool(file) and Path(file).exists()
 
 
 async def wait_for_inputs(is_stopping: Callable[[], bool]) -> None:
-    """Waits while a test in real time sets the inputs of a node that it has restarted."""
-    while _is_held() and not is_stopping():  # noqa: ASYNC110
+    """Returns once the node may start containers, or the container is to stop."""
+    while is_held() and not is_stopping():  # noqa: ASYNC110
         await asyncio.sleep(_LOOK_S)
 
 
