@@ -56,6 +56,14 @@ class Expect:
     comparison: str
     value: str
 
+    def fits(self, found: object) -> bool:
+        """Whether the expected value has the type of a reading's value, so that the two can compare."""
+        if isinstance(found, str) or self.value == "null":
+            return True
+        if isinstance(found, bool):
+            return self.value in _WORDS
+        return found is not None and _NUMBER.fullmatch(self.value) is not None
+
     def holds(self, readings: Obj) -> bool:
         """For equality, a number is rounded to the decimals of the expected value."""
         if self.reading not in readings:

@@ -6,7 +6,7 @@ from pathlib import Path
 import yaml
 
 from kube32.console.errors import UserError
-from kube32.console.findings import Place
+from kube32.console.findings import Errors, Place
 from kube32.formats.yaml_io import fields
 from kube32.formats.yaml_io.nodes import error_at, line_of
 from kube32.operations.board.pin_conditions import PinCondition
@@ -39,10 +39,13 @@ class Never:
         return self.place.error(f"{self.summary}: {problem}")
 
 
-def read(node: yaml.Node, file: Path) -> tuple[Never, ...]:
-    """Raises TextError."""
-    items = fields.sequence(node, "never", _MOST_ENTRIES, "[pin: 15=high]")
-    return tuple(_entry(item, Place(file, line_of(item))) for item in items)
+def read(node: yaml.Node, file: Path, errors: Errors) -> tuple[Never, ...]:
+    """It leaves out the faulty entries. Raises TextError."""
+    entries = []
+    for item in fields.sequence(node, "never", _MOST_ENTRIES, "[pin: 15=high]"):
+        with errors.tolerated():
+            entries.append(_entry(item, Place(file, line_of(item))))
+    return tuple(entries)
 
 
 def _entry(node: yaml.Node, place: Place) -> Never:

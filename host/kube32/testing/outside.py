@@ -11,14 +11,16 @@ from kube32.testing import world
 from kube32.testing.plan import CALL, FAIL, FILE, Plan
 from kube32.testing.socket_steps import PeerScript
 
-_CHOICE = f'or add "unmocked: {CALL}" to {FILE} to reach the real host'
 
+def problem_with(host: str, file: str = FILE) -> str:
+    """For a pod's refused call of a host without a mock, or its refused socket to HOST:PORT.
 
-def problem_with(host: str) -> str:
-    """For a pod's refused call of a host without a mock, or its refused socket to HOST:PORT."""
+    `file` is the name of the test file, or "" for a test in virtual time, which cannot call real hosts.
+    """
+    choice = f', or add "unmocked: {CALL}" to {file} to reach the real host' if file else ""
     if parse(host):
-        return f"a pod tried to connect to {host}, which has no peer; script one in setup, {_CHOICE}"
-    return f"a pod tried to call {host}, which has no mock; mock it in setup, {_CHOICE}"
+        return f"a pod tried to connect to {host}, which has no peer; script one in setup{choice}"
+    return f"a pod tried to call {host}, which has no mock; mock it in setup{choice}"
 
 
 def _socket_grants(projects: Sequence[Wanted]) -> list[str]:

@@ -271,7 +271,7 @@ def _plan(root: yaml.Node, text: str, file: Path, errors: Errors) -> Plan:
         _own_secrets(given["secrets"], text) if "secrets" in given else {},
         fields.choice(given["unmocked"], "unmocked", (FAIL, CALL)) if "unmocked" in given else FAIL,
         testing_neighbors.read(given["projects"], file, project_of(file)) if "projects" in given else (),
-        never.read(given["never"], file) if "never" in given else (),
+        never.read(given["never"], file, errors) if "never" in given else (),
     )
     if plan.has_virtual_time and plan.unmocked == CALL:
         raise error_at(

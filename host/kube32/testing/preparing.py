@@ -56,6 +56,8 @@ def prepare(
         runs.append(
             run.Run(steps, test, lines, reporter, note * has_default, findings, choices.no_simulator, costs)
         )
+    for each in runs:
+        each.check()
     return _run_all(runs, choices)
 
 

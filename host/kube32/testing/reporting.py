@@ -16,7 +16,7 @@ class Reporter:
     """
 
     def __init__(self, test: TestFile, steps: Sequence[Step], results: list[Result]) -> None:
-        self._test = test
+        self.test = test
         self._results = results
         self.failed_sides: set[str] = set()
         self._names: dict[int, str] = {}
@@ -30,14 +30,14 @@ class Reporter:
         """`subject` is a step, or the name of another part of the test, such as "deploy"."""
         if isinstance(subject, Step):
             return subject.title
-        return subject if self._test.is_main else f"{self._test.path.name} {subject}"
+        return subject if self.test.is_main else f"{self.test.path.name} {subject}"
 
     def new(self, side: str, subject: Step | str) -> Result:
         """Returns an empty result."""
         if isinstance(subject, Step):
-            place = self._test.name, subject.place.line
+            place = self.test.name, subject.place.line
             return Result(f"{side}/{self._names[id(subject)]}", place=place)
-        return Result(f"{side}/{subject}" if self._test.is_main else f"{side}/{self._test.name} {subject}")
+        return Result(f"{side}/{subject}" if self.test.is_main else f"{side}/{self.test.name} {subject}")
 
     def add_silently(self, result: Result) -> None:
         self._results.append(result)

@@ -26,7 +26,7 @@ from kube32.testing.plan import FAIL, STOP, Disruption, Input, Plan
 from kube32.testing.reporting import Reporter
 from kube32.testing.session import PHYSICAL, Session
 from kube32.testing.steps.runner import Observation, Steps
-from kube32.testing.subject import _neighbor_nodes, read, subject_of
+from kube32.testing.subject import Subject, _neighbor_nodes, read, subject_of
 from kube32.testing.suite import TestFile
 from kube32.testing.timing.meeting import Meeting
 from kube32.testing.virtual_cluster import VirtualCluster
@@ -65,6 +65,14 @@ class Run:
     _seen: dict[str, dict[int, Observation]] = field(default_factory=dict)
     _histories: dict[str, PinHistory] = field(default_factory=dict)
     _physical: BoardTest | None = None
+    _subject: Subject | None = None
+
+    def check(self) -> Subject:
+        """Reads the projects. Raises UserError if they are faulty, or if a step cannot apply to them."""
+        self._projects = read(self.test.project, self.plan)
+        self._subject = subject_of(self._projects, NAME, self.lines)
+        self._subject.check(self.plan)
+        return self._subject
 
     async def everywhere(
         self, board: str, hardware: str, is_alone: bool = False, cabling: Cabling | None = None
@@ -73,9 +81,7 @@ class Run:
 
         Raises UserError if a cluster does not start.
         """
-        self._projects = read(self.test.project, self.plan)
-        subject = subject_of(self._projects, NAME, self.lines)  # fails before a cluster starts
-        subject.check(self.plan)
+        subject = self._subject or self.check()
         self.costs.choose_board(hardware or self.plan.hardware)
         pins = self._pins = ["--hardware", hardware] if hardware else []
         second = ["--nodes", "2"] if subject.has_code else []

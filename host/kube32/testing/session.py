@@ -43,6 +43,7 @@ class Session:
     seen: dict[int, Observation] = field(default_factory=dict)
     """What each step has observed, by its index in the plan's steps."""
     _has_failed: bool = False
+    _is_deployed: bool = False
     _reported_hosts: set[str] = field(default_factory=set)
 
     async def run(self) -> None:
@@ -109,6 +110,8 @@ class Session:
             await steps.stand_ins.upload(steps.cluster)
         await subject.send(steps.cluster)
         await steps.started()
+        self._is_deployed = True
+        await steps.check_never_is_followed(is_final=False)
 
     async def _finish(self) -> None:
         await asyncio.sleep(_LAST_INPUT_S)
@@ -126,7 +129,7 @@ class Session:
         problems = []
         try:
             self.steps.verdicts.check_never()
-            await self.steps.check_never_was_followed()
+            await self.steps.check_never_is_followed(is_final=True)
         except _FAILURES as error:
             problems.append(_message_of(error))
         self.reporter.tell(self.side, "never", problems)
@@ -139,7 +142,7 @@ class Session:
             result.problems += await steps.last_pin_changes()
             return
         result.problems = [_message_of(error)]
-        if step is None and self.board_note and steps.nodes.time.fault is None:
+        if step is None and self.board_note and not self._is_deployed and steps.nodes.time.fault is None:
             result.problems.append(self.board_note)
         if step and isinstance(step.action, Wait) and step.action.kind == "text":
             with suppress(*_FAILURES):
@@ -160,7 +163,8 @@ class Session:
         for host in self.steps.nodes.unmocked_hosts() if self.plan.unmocked == FAIL else ():
             if host not in self._reported_hosts:
                 self._reported_hosts.add(host)
-                result.problems.append(outside.problem_with(host))
+                file = "" if self.plan.has_virtual_time else self.reporter.test.name
+                result.problems.append(outside.problem_with(host, file))
 
     async def _add_incidents(self, result: Result) -> None:
         """An unexpected crash is a failure. An exception or a deliberate restart is one only in a strict test."""

@@ -24,8 +24,11 @@ _MOST_NAMES = 40
 def _missing_reading(expect: Expect, device: Obj) -> str:
     """Only a built-in driver's readings are known before it runs."""
     readings = known(device).readings
-    if readings is None or expect.reading in readings:
+    if readings is None:
         return ""
+    if expect.reading in readings:
+        is_mistyped = readings[expect.reading] == "bool" and not expect.fits(True)
+        return f"{expect.reading} is true or false, and never {expect.value}" if is_mistyped else ""
     return str(unknown("reading", expect.reading, readings, expect.device))
 
 
@@ -110,3 +113,7 @@ def problems(
             )
         if problem:
             yield step.error(problem)
+    if plan.never and plan.steps and isinstance(plan.steps[-1].action, Measure):
+        yield plan.steps[-1].error(
+            "the test ends before a sensor has read this; add an advance, so that never sees it"
+        )

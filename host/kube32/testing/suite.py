@@ -81,6 +81,8 @@ def find(paths: Sequence[Path], junit: Path | None) -> list[TestFile]:
         for file in _files_at(path):
             found.setdefault(file.resolve(), file)
     tests = [TestFile(file, junit) for file in found.values()]
+    if missing := [test for test in tests if not test.path.exists()]:
+        return missing
     for test in tests:
         if test.project.resolve() != tests[0].project.resolve():
             raise UserError(

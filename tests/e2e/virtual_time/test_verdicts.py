@@ -101,7 +101,7 @@ def failures(folder, files, **tests):
         if (failure := case.find("failure")) is not None:
             found[side][name] = failure.text
     assert done.returncode == bool(found["simulator"])
-    assert len(re.findall(r"(?m)^\w+ +ok +\S+ deploy$", done.stdout)) == 2 * len(tests)
+    assert len(re.findall(r"(?m)^\w+ +\w+ +\S+ deploy$", done.stdout)) == 2 * len(tests)
     assert found["simulator"] == found["firmware"] and not found["comparison"]
     return found["simulator"]
 
@@ -125,6 +125,8 @@ def test_a_pulse_during_a_click_and_the_level_of_an_input(tmp_path):
         files,
         pin="steps: [click: 5, stays: {pin: 15=low, for: 5s}]",
         reading="steps: [click: bell, stays: {reading: chime.on == false, for: 5s}]",
+        unused="never: [pin: [15=high, 6=high]]\nsteps: [advance: 1s]",
+        mistyped="never: [reading: bell.presses == many]\nsteps: [advance: 1s]",
         never="never: [pin: 15=high]\nsteps: [click: bell, advance: 1s]",
         right="""
             never: [{pin: 15=high, for: 50ms}]
@@ -135,7 +137,9 @@ def test_a_pulse_during_a_click_and_the_level_of_an_input(tmp_path):
             - stays: {pin: 4=high, for: 5s}
             """,
     )
-    assert found.keys() == {"pin", "reading", "never"}
+    assert found.keys() == {"pin", "reading", "never", "unused", "mistyped"}
+    assert "nothing in the project uses GPIO 6" in found["unused"]
+    assert "no presses that compares with many" in found["mistyped"]
     assert re.match(r"just before this step, at .*: chime \(GPIO 15\) is high", found["pin"])
     assert re.match(r"just before this step, at .*: device chime has on=true", found["reading"])
     assert re.match(r"never.yaml:1 never pin 15=high: at .*: chime \(GPIO 15\) is high", found["never"])

@@ -14,6 +14,7 @@ from kube32.testing.reporting import Reporter
 from kube32.testing.steps import clocks
 
 DEVICES = "devices: {valve: {driver: switch, pins: {pin: 15}}}"
+VALVE = {"metadata": {"name": "valve"}, "spec": {"driver": "switch"}}
 STEPS = "steps: [restart]"
 
 
@@ -119,6 +120,8 @@ def test_a_mistake_in_a_field_is_named_with_its_line(tmp_path, text, problem):
     ("text", "problem"),
     [
         ("steps: [restart]\nnever: [reading: pump.on == true]", "unknown Device"),
+        ("steps: [restart]\nnever: [reading: valve.on == 1]", "on is true or false, and never 1"),
+        ("steps: [set: {air: {c: 1}}]\nnever: [pin: 15=high]", "the test ends before a sensor has read this"),
         (
             "steps: [pulse: {pin: 4, wait: false}, stays: {pin: 4=high, for: 1s}]",
             "a pulse step drives this input",
@@ -126,7 +129,7 @@ def test_a_mistake_in_a_field_is_named_with_its_line(tmp_path, text, problem):
     ],
 )
 def test_a_condition_that_a_test_could_not_follow_is_refused(tmp_path, text, problem):
-    (error,) = step_checks.problems(read(tmp_path, text), {}, has_code=True, has_log=True)
+    (error,) = step_checks.problems(read(tmp_path, text), {"valve": VALVE}, has_code=True, has_log=True)
     assert problem in str(error)
 
 

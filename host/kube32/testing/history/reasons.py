@@ -26,6 +26,8 @@ class _Row(NamedTuple):
     first: Change
     last: Change
     pin: Pin
+    is_start: bool
+    """Whether a driver that starts has set the pin low."""
 
 
 def last_changes(history: PinHistory, rules_log: Sequence[Logged], reasons: Mapping[str, str]) -> list[str]:
@@ -41,6 +43,8 @@ def last_changes(history: PinHistory, rules_log: Sequence[Logged], reasons: Mapp
             rules_log if final[row.pin, row.first.at_ms] is row else ()
         )  # a rule has the last word of its instant
         reason = _reason(row.first, device, log, reasons.get(device, "") * is_newest)
+        if row.is_start:
+            reason = f"during {row.first.step}"
         state = duty_text(row.last.duty)
         if row.first != row.last:
             state = f"fades, and has reached {state} at {label(row.last.at_ms)}"
@@ -55,7 +59,8 @@ def _rows(pin: Pin, changes: Spool[Change]) -> Iterator[_Row]:
         first = last
         while first > 0 and _continues_fade(changes, first):
             first -= 1
-        yield _Row(changes[first], changes[last], pin)
+        was_open = first == 0 or changes[first - 1].duty is None
+        yield _Row(changes[first], changes[last], pin, was_open and changes[first].duty == 0)
         last = first - 1
 
 

@@ -35,6 +35,9 @@ class OwnLogs:
         is_program = self._owner_of(pod) == self._workload and pod not in self._record.built_in
         return pod == self._workload or pod in self._drivers or is_program
 
+    def includes_or_is_rules(self, pod: str) -> bool:
+        return self.includes(pod) or pod in self._rules
+
     def tail(self) -> list[str]:
         """Returns the last lines of these logs and of the other rules, for the report of a failure."""
         shown = []

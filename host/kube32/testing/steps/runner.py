@@ -40,6 +40,9 @@ from kube32.testing.steps.workload import Response, Workload, python_devices
 from kube32.testing.time_steps import Advance
 from kube32.testing.world import Clock, Mock
 
+_WITHOUT_EFFECT = Wait | Expect | ExpectedCall | PeerWait | Screenshot | Advance | Mock | PeerScript
+"""The steps that do not act on the project by themselves."""
+
 Observation = Response | bytes | None
 """What is compared between simulator and firmware: a response, or the pixels of a screenshot."""
 
@@ -94,7 +97,7 @@ class Steps:
         self.monitor = Monitor(self.cluster, bypass, record, self._rules.values())
         drivers = [f"{name}-driver" for name in python_devices(self.devices)]
         self.logs = OwnLogs(record, self.monitor, self.lines, self.name, drivers, self._rules.values())
-        self.verdicts = Verdicts(record, self.never, self.logs.includes, is_strict=self.is_strict)
+        self.verdicts = Verdicts(record, self.never, self.logs.includes_or_is_rules, is_strict=self.is_strict)
         test = self._test = Context(
             self.cluster,
             bypass,
@@ -135,7 +138,7 @@ class Steps:
 
     async def run(self, step: Step) -> Observation:
         """Raises UserError or ApiError if the step fails."""
-        if not isinstance(step.action, Wait | Expect | ExpectedCall | PeerWait | Screenshot | Advance):
+        if not isinstance(step.action, _WITHOUT_EFFECT):
             self._pulses.look_from_now()
         observation = await self._run(step.action, step.within_ms / 1000)
         match step.action:
@@ -215,13 +218,13 @@ class Steps:
         self._has_deployed = True
         return pod
 
-    async def check_never_was_followed(self) -> None:
-        """Raises UserError for an entry of `never` that cannot have failed, since the record lacks its signal."""
+    async def check_never_is_followed(self, *, is_final: bool) -> None:
+        """Raises UserError for an entry of `never` that cannot fail, because the record lacks its signal."""
         if self._virtual is None:
             return
         for never in self.never:
             for condition in never.conditions:
-                if problem := await self._virtual.why_unrecorded(condition):
+                if problem := await self._virtual.why_unrecorded(condition, is_final=is_final):
                     raise UserError(f"{never.title}: {problem}", 1)
 
     async def last_pin_changes(self) -> list[str]:

@@ -20,7 +20,7 @@ class Crashed(UserError):
 class Verdicts:
     """With `is_strict`, an exception and a deliberate restart fail the test too.
 
-    `has_own_log` tells whether a step can search the log of a pod.
+    `has_own_log` tells whether `never` searches the log of a pod.
     """
 
     def __init__(

@@ -78,17 +78,24 @@ class VirtualSteps:
                 reasons[name] = reason_text(await self._devices.report(name))
         return last_changes(pins, log, reasons)
 
-    async def why_unrecorded(self, condition: Condition) -> str:
-        """Returns why the record has nothing about a condition, or "". Raises UserError for an unknown pin."""
+    async def why_unrecorded(self, condition: Condition, *, is_final: bool) -> str:
+        """Returns why the record has nothing that a condition could match, or "". Raises UserError for an unknown pin.
+
+        Unless the test has ended, which `is_final` says, only an unused pin counts.
+        """
         if isinstance(condition, PinCondition):
-            has_changed = len(signal_of(self._record, condition)) > 0
             state = condition.state_in(await self._board.state())
-            is_unrecorded = _is_input(state) and not has_changed
-            return f"GPIO {condition.pin} is an input; use the reading of its Device" if is_unrecorded else ""
-        changes = self._record.readings.changes[condition.device]
-        if any(condition.reading in (change.readings or ()) for change in changes):
+            if len(signal_of(self._record, condition)) > 0:
+                return ""
+            if not (is_final or state.get("owners")):
+                return f"nothing in the project uses GPIO {condition.pin}"
+            is_input = is_final and _is_input(state)
+            return f"GPIO {condition.pin} is an input; use the reading of its Device" if is_input else ""
+        reports = (change.readings or {} for change in self._record.readings.changes[condition.device])
+        values = (readings[condition.reading] for readings in reports if condition.reading in readings)
+        if not is_final or any(map(condition.fits, values)):
             return ""
-        return f"device {condition.device} has never published a reading named {condition.reading}"
+        return f"device {condition.device} has published no {condition.reading} that compares with {condition.value}"
 
     async def _check_present(self, condition: Condition, signal: Signal, begun_ms: int) -> None:
         """The record has no level of an input, and no reading of a driver that publishes nothing."""
@@ -115,7 +122,9 @@ class VirtualSteps:
     def _earlier_pulse(self, signal: Signal, index: int) -> UserError:
         when = self._time.timeline.label(next(signal.since(index)).at_ms)
         advice = "if that is intended, add a wait for it or an advance before this step"
-        return UserError(f"just before this step, at {when}: {signal.describe(index)}\n{advice}", 1)
+        return UserError(
+            f"just before this step, at {when}: {signal.describe(index)} for a moment\n{advice}", 1
+        )
 
     async def _advance(self, length_ms: int, check: Callable[[], None]) -> None:
         """It stops often at first, so that a failed check ends the step soon after its cause."""
