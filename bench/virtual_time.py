@@ -31,6 +31,8 @@ AIMS = {
     "garage-door": (None, None),
     "plant-sensor": (None, None),
 }
+# Without its parts, a project would measure only the rules' retries of failing sensors.
+_SETUPS = {"plant-sensor": 'setup: [plug: "dht11:5", set: {adc: {3: 2642}}]\n'}
 _CHANGING_AIM_S = 1.2
 _SET_CHILD_SUBREAPER = 36
 _WARM_UP_S = sized(60, 1)
@@ -86,7 +88,8 @@ def _descendants_cpu_s() -> float:
 def _test(folder: Path, seconds: int, options: tuple[str, ...], variables: Mapping[str, str]) -> _Cost:
     """Runs a test that lets this much time pass after a warm-up."""
     steps = ["clock: 2027-06-02 05:50", "advance: 1ms", f"advance: {_WARM_UP_S}s", f"advance: {seconds}s"]
-    (folder / "test.yaml").write_text("steps:\n" + "".join(f"- {step}\n" for step in steps))
+    setup = _SETUPS.get(folder.name, "")
+    (folder / "test.yaml").write_text(f"{setup}steps:\n" + "".join(f"- {step}\n" for step in steps))
     command: list[str | Path] = [BIN / "kube32-cli", "test", folder, *options]
     printed, readings = "", [_descendants_cpu_s()]
     with subprocess.Popen(
