@@ -69,7 +69,9 @@ def test_a_profile_names_the_slow_function_also_after_a_migration(tmp_path):
 
 
 def test_slow_python_handlers_are_named_without_a_profile(tmp_path):
-    steps = "hardware: cardputer\nsteps: [request: /slow, request: /slow, request: /later, wait: {log: computed}]"
+    steps = (
+        "hardware: cardputer\nsteps: [request: /slow, request: /slow, request: /later, wait: {log: computed}]"
+    )
     printed = run(tmp_path / "app", {"main.py": IN_PYTHON, "test.yaml": steps})
     warnings = re.findall(r"warning: app: (.*) would take .* on cardputer, as bytecode.*--profile", printed)
     assert warnings == ["GET /slow", "tick"] and "LONGEST" not in printed
