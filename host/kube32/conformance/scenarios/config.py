@@ -158,9 +158,9 @@ async def volumes(s: Session) -> None:
         (("k32_fs_list", "/all", Out(64)), 29, b"deep/\nkey\nlabels\nmemory\nnode\n"),
     )
 
+    await s.delete("Secret", "keys")  # first, because a node may follow the next change at once
     await s.patch("ConfigMap", "settings", data={"mode": "fast", "size": None})
     await s.create("ConfigMap", "late", data={"a": "b"})
-    await s.delete("Secret", "keys")
     # A changed annotation makes the node read the sources at once. A volume with a missing one keeps its files.
     await s.patch("Pod", "agent", metadata={"annotations": {"changed": "true"}})
     files |= {"/map/mode": b"fast", "/map/size": Errors.NOENT, "/late/a": b"b"}
