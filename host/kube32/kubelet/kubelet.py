@@ -134,6 +134,7 @@ class Kubelet:
         )
         self._storage = None if options.storage is None else NodeStorage(options.storage)
         self._states = SavedStates(data_dir / "state", name, limits)
+        self._pod_left = asyncio.Event()
         self._may_have_unused_state = asyncio.Event()
         self._config_watches = ConfigWatches(client) if client.transport.is_in_process else None
         self._server: KubeletServer | None = None
@@ -316,13 +317,16 @@ class Kubelet:
 
         await self.ready.wait()
         while True:
-            self._may_have_unused_state.clear()
+            self._pod_left.clear()
             if self._lease.fresh():
                 await self._states.collect(self._client, pods)
-            pause_s = self._limits.state_collect_ms / 1000 if self._states.has_unused(pods()) else None
+            while not (self._pod_left.is_set() or self._states.has_unused(pods())):
+                self._may_have_unused_state.clear()
+                await self._may_have_unused_state.wait()
+            # A value that a client has just stored gets this time for its workload to appear.
             with suppress(TimeoutError):
-                async with asyncio.timeout(pause_s):
-                    await self._may_have_unused_state.wait()
+                async with asyncio.timeout(self._limits.state_collect_ms / 1000):
+                    await self._pod_left.wait()
 
     async def _listen(self) -> None:
         context = server_ssl_context(self.credentials, self._data_dir)
@@ -490,6 +494,7 @@ class Kubelet:
         finally:
             if self._leaving.get(worker.key) is worker:
                 del self._leaving[worker.key]
+        self._pod_left.set()
         self._may_have_unused_state.set()
         self._note_change()
         self._services.images.keep({d for w in self.registry.all() for d in w.digests})
