@@ -5,7 +5,7 @@ import os
 from collections.abc import Callable
 from pathlib import Path
 
-from kube32.contract import LIMITS
+from kube32.contract import CONSTANTS
 from kube32.kubelet.calls.calls import Exit
 from kube32.kubelet.state.context import PodContext
 from kube32.system import virtual_time
@@ -29,6 +29,6 @@ async def wait_for_inputs(is_stopping: Callable[[], bool]) -> None:
 def note_exit(context: PodContext, exit_: Exit, *, restarts: bool, is_stopping: bool) -> None:
     """Tells a test in virtual time of an exit, unless the container has completed or the node has ended it."""
     has_completed = exit_.code == 0 and not restarts
-    was_stopped = is_stopping and exit_.code in (0, LIMITS.pod_exit_killed)
+    was_stopped = is_stopping and exit_.code in (0, CONSTANTS.pod_exit_killed)
     if virtual_time.current and not (has_completed or was_stopped):
         virtual_time.current.note_exit("/".join(context.key), exit_.code, exit_.message)
