@@ -12,17 +12,15 @@ from kube32.console.messages import SIM
 from kube32.contract import text
 from kube32.sim import boards, firmware_control_plane, plaintext, qemu
 from kube32.sim.clusters import ClusterFolder, Record
-from kube32.sim.options import LARGEST_PORT, parse_listen, prepare_data_dir
+from kube32.sim.options import prepare_data_dir
 from kube32.sim.spawn import Process, spawn
 from kube32.system import files, processes, shell
-from kube32.system.sockets import free_port, is_free, stable_ports
 
 _LOOK_S = 0.02
 _STOP_S = 90.0
 _REJOIN_S = 45.0  # longer than a node's longest pause between attempts to join
 _EXIT_S = 0.5  # for a process whose first line was a fatal error
 _LOG_BYTES = 1 << 20
-_NEXT_PORTS = 20
 _PREFIXES = ("kube32-sim: ", "k32node: ")
 _ESP_IDF_LOG = re.compile(r"[EWI] \(\d+\) ")  # of a board in QEMU
 # A worker logs this when its control plane has stopped first.
@@ -210,12 +208,3 @@ def _plain(line: str) -> str:
     for prefix in _PREFIXES:
         line = line.removeprefix(prefix)
     return line
-
-
-def free_address(wanted: str) -> str:
-    """`wanted` if its port is free, else the same host with the next free one, or any."""
-    host, port = parse_listen(wanted)
-    if is_free(host, port):
-        return wanted
-    following = range(port + 1, min(port + _NEXT_PORTS, LARGEST_PORT) + 1)
-    return f"{wanted.rpartition(':')[0]}:{free_port(host, (*following, *stable_ports()))}"

@@ -44,6 +44,8 @@ class Record:
     # Where a user-defined board is described, so that it restarts without KUBE32_BOARDS.
     boards_folder: str = ""
     plain: str = ""  # see sim/plaintext.py
+    # Whether `up` has chosen that port. In a folder of 0.9.0 or earlier, the port counts as the user's.
+    has_automatic_plain: bool = False
     # The board whose firmware is the control plane. Further nodes are then workers with folders of their own.
     control_plane: str = ""
     # The folder of the chip image, for a board or control plane that runs in QEMU, and its forwarded kubelet port.

@@ -16,6 +16,7 @@ _FLAG = "--plain"
 
 def configure(record: Record, wanted: str) -> None:
     """Sets the listener to AUTOMATIC, [HOST:]PORT, or "" for none. Raises UserError."""
+    record.has_automatic_plain = wanted == AUTOMATIC and (is_automatic(record) or not setting(record))
     if wanted == AUTOMATIC:  # boards store the port, so one that was chosen before stays
         wanted = setting(record).rpartition(":")[2] or str(
             free_port("0.0.0.0", range(DEFAULT_PORT, LARGEST_PORT + 1))
@@ -23,6 +24,11 @@ def configure(record: Record, wanted: str) -> None:
     elif wanted:
         parse_listen(f":{wanted}" if wanted.isdigit() else wanted, _FLAG, f"192.168.1.5:{DEFAULT_PORT}")
     record.plain, record.options = wanted, _split(record.options)[1]
+
+
+def is_automatic(record: Record) -> bool:
+    """Returns whether the listener has a port that the user has not chosen."""
+    return record.has_automatic_plain and not _split(record.options)[0]
 
 
 def setting(record: Record) -> str:

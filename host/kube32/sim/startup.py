@@ -7,20 +7,19 @@ from pathlib import Path
 from kube32.client.kubeconfig import load_kubeconfig
 from kube32.client.kubeconfig_file import drop_context, file_to_change, put_context
 from kube32.console.errors import UserError
-from kube32.console.messages import SIM
 from kube32.sim import background, plaintext, simulated_boards
+from kube32.sim.automatic_ports import AutomaticPorts
 from kube32.sim.clusters import ClusterFolder, Record
 from kube32.sim.joining import DEFAULT_TTL, Invitation, JoinToken
 from kube32.sim.options import parse_listen
 from kube32.system import shell
-from kube32.system.sockets import is_free
 
 STATE_LOST = (
     "was not shut down cleanly, so the memory of its pods was not saved. Pods that ran on this node restart, or "
     "resume from their last periodic checkpoint. For details: "
     "kubectl get events -A --field-selector reason=StateLost"
 )
-_TRIES = 5
+_TRIES = 10
 
 
 def start_cluster(
@@ -36,29 +35,20 @@ def start_cluster(
     """
     parse_listen(record.listen)
     known, lost = cluster.record is not None, cluster.lost_its_pods
+    ports = AutomaticPorts(record)
     for tries_left in reversed(range(_TRIES)):
-        if not record.fixed:
-            record.listen = _free(record.listen, "API server", tell=known)
-        if record.ingress:
-            record.ingress = _free(record.ingress, "Ingress", tell=known)
+        ports.choose()
         try:
             background.start(cluster, record, lambda: _put_context(cluster, record, target))
             break
-        except UserError:
-            # Another program may have taken an address since it was found free.
-            chosen = filter(None, ("" if record.fixed else record.listen, record.ingress))
-            if not tries_left or all(is_free(*parse_listen(address)) for address in chosen):
+        except UserError as error:
+            if not (tries_left and ports.give_up_cause_of(error)):
                 raise
+    if known:
+        ports.report_changes(cluster.name)
     _tell(cluster, record, target, boards, simulated)
     if lost:
         print(cluster.name, STATE_LOST)
-
-
-def _free(wanted: str, what: str, *, tell: bool) -> str:
-    address = background.free_address(wanted)
-    if tell and address != wanted:
-        SIM.say(f"{wanted} is in use by another program; the {what} now listens on {address}")
-    return address
 
 
 def connect(

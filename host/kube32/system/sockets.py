@@ -2,6 +2,7 @@
 
 import errno
 import os
+import re
 import socket
 import struct
 import sys
@@ -14,6 +15,7 @@ NO_LINGER = struct.pack("HH" if sys.platform == "win32" else "ii", 1, 0)
 CAN_SEND_NOW = sys.platform != "win32"
 _STABLE_PORTS = range(20_000, 30_000)
 _ALLOWS_OVERLAP = sys.platform != "linux"
+_IN_USE = re.compile(r":(\d+)(?::| is)(?: .*)? in use")
 
 # Windows' default event loop reports its own numbers, and os.strerror knows none of Winsock's.
 _WINDOWS_NUMBERS = {
@@ -114,6 +116,12 @@ def is_free(host: str, port: int, *, with_udp: bool = False) -> bool:
     except OSError:
         return False
     return True
+
+
+def port_in_use(message: str) -> int | None:
+    """Returns the port of a node's error "HOST:PORT ... in use", or None for another message."""
+    found = _IN_USE.search(message)
+    return int(found[1]) if found else None
 
 
 def stable_ports() -> list[int]:

@@ -16,7 +16,7 @@ from kube32.conformance.runner import uninterrupted
 from kube32.conformance.simulator import FORKS, MODULE
 from kube32.console.errors import UserError
 from kube32.system import files, processes
-from kube32.system.sockets import free_port, is_free
+from kube32.system.sockets import free_port, is_free, port_in_use
 
 _HOST = "127.0.0.1"
 _TRIES = 5
@@ -72,10 +72,10 @@ class Temporary:
                 await self._run("up", self._name, "--listen", f"{_HOST}:{port}", *rebuild, *self._options)
                 _built.add(build)
                 return
-            except UserError:
+            except UserError as error:
                 # Another program may have taken the port since it was found free.
-                was_taken = not (self._folder / self._name).exists() and not is_free(_HOST, port)
-                if not (tries_left and was_taken):
+                was_taken = port_in_use(str(error)) == port or not is_free(_HOST, port)
+                if not (tries_left and was_taken) or (self._folder / self._name).exists():
                     raise
 
     async def _run(self, *arguments: str) -> None:

@@ -4,7 +4,7 @@ import errno
 
 import pytest
 
-from kube32.sim.background import free_address
+from kube32.sim.automatic_ports import free_address
 from kube32.system.sockets import free_port
 from kube32.ui.server import listen
 
