@@ -34,6 +34,7 @@ from kube32.project.wanted import Wanted
 from kube32.rules import compile_text
 from kube32.testing import neighbors, step_checks, suite
 from kube32.testing import plan as test_plan
+from kube32.testing.action import Facts
 from kube32.testing.boards import board_for
 
 _KEY = re.compile(r"(?<![a-z0-9-])([a-z0-9-]+)[\"']?:")
@@ -243,17 +244,15 @@ class _Checker:
 
     def check_test(self, test: test_plan.Plan) -> None:
         has_code = not Project(self._folder).has_only_devices
-        has_log = has_code or bool(self._wanted.rules)
-        steps = [step for step in test.steps if getattr(step.action, "device", "") not in self._faulty]
-        for error in step_checks.problems(
-            replace(test, steps=steps), self._devices, has_code=has_code, has_log=has_log
-        ):
+        steps = [step for step in test.steps if step.action.named_device not in self._faulty]
+        facts = Facts(self._devices, has_code, bool(self._wanted.rules))
+        for error in step_checks.problems(replace(test, steps=steps), facts):
             self._findings.report(error)
         valid = {name: device for name, device in self._devices.items() if name not in self._faulty}
         for error in step_checks.unknown_values(test, valid, self._plan.descriptions):
             self._findings.report(error)
         for step in steps:
-            if problem := missing_output(getattr(step.action, "device", ""), self._plan.descriptions):
+            if problem := missing_output(step.action.named_device, self._plan.descriptions):
                 self._findings.report(step.error(problem))
 
     def check_board(self, board: str, test: test_plan.Plan | None) -> tuple[str, list[str]]:
@@ -272,8 +271,7 @@ class _Checker:
         wanted, rules = self._valid_part(), self._plan.rules
         own = {*map(name_of, wanted.devices), *(rules.rule_set.numbers if rules else ())}
         others = [device for name, device in self._devices.items() if name not in own]
-        stop = test_plan.Disruption(test_plan.STOP)
-        is_worker = bool(test and (test.is_worker or test.first(lambda action: action == stop)))
+        is_worker = bool(test and (test.is_worker or test.stops_control_plane))
         with self._findings.tolerated():
             verdict = fit_board.check(wanted, board, is_worker=is_worker, others=others)
             for problem in verdict.problems:

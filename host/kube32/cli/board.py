@@ -209,18 +209,19 @@ async def _script(remote: RemoteBoard, file: Path) -> None:
     If a part sends repeatedly, the command runs until you interrupt it.
     """
     from kube32.testing import plan
-    from kube32.testing.streams import Streams
+    from kube32.testing.rig.streams import Streams
+    from kube32.testing.steps.on_board import OnBoard
 
     if not (setup := plan.read(file).setup):
         raise UserError(f"{file} has no setup")
     streams = Streams(remote)
     try:
         for step in setup:
-            if not isinstance(step.action, plan.Input):
+            if not isinstance(step.action, OnBoard):
                 print(f"{step.title}: skipped, because it is not a part")
                 continue
-            if not await streams.take(step.action):
-                await step.action.apply(remote)
+            if not await streams.take(step.action.input):
+                await step.action.input.apply(remote)
             print(step.title, flush=True)
         await asyncio.gather(*streams.tasks.values())
     finally:

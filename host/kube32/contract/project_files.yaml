@@ -85,7 +85,7 @@ test:
   definitions:
     step:
       anyOf:
-        - enum: [migrate, restart, power-cut, stop-control-plane, start-control-plane]
+        - enum: [migrate, restart, power-cut, redeploy, stop-control-plane, start-control-plane]
         - maxProperties: 1
           fields: &steps
             request:
@@ -140,7 +140,11 @@ test:
               required: [pin]
               fields: {pin: *pin, count: *whole, width: *duration, every: *duration, level: *level, wait: *flag}
             sleep: {<<: *duration, doc: "Waits for a time, such as 2s."}
-            advance: {type: string, doc: "Lets virtual time pass, such as 40m or 2d."}
+            advance:
+              doc: Lets virtual time pass, such as 40m or 2d.
+              type: [string, object]
+              required: [to]
+              fields: {to: {type: string, doc: "The time since the start of the test, such as 1h30m."}}
             stays:
               doc: Lets virtual time pass, and checks that a condition holds at every moment.
               required: [for]
@@ -150,7 +154,17 @@ test:
                 reading: {type: string, doc: "A comparison, such as pump.on == false."}
                 pin: {type: string, doc: "A level or a duty, such as 2=high or 4=27%."}
                 for: {type: string, doc: "A duration, such as 6h."}
-            power-cut: {type: [string, "null"], doc: "Cuts the power for a time, such as 2h."}
+            power-cut:
+              doc: Cuts the power for a time, such as 2h.
+              type: [string, object, "null"]
+              required: [for]
+              fields:
+                for: {type: string, doc: "A duration, such as 5m."}
+                board: {type: string, doc: The only board that loses its power.}
+            redeploy:
+              doc: Replaces the drivers of these Devices, the program or the rules, as an edit does.
+              type: [string, array, "null"]
+              items: {type: string}
             clock: {type: string, doc: "Sets the clock, as in 2027-06-02 05:59:58, moves it, as in -2m, or unsets it."}
             mock:
               doc: Responds in place of an outside host.
@@ -212,11 +226,12 @@ test:
               required: [pins, steps]
               fields: {pins: {type: array, items: *pin}, steps: *whole, every: *duration}
         - minProperties: 2
-          maxProperties: 2
-          required: [simulator-only]
+          maxProperties: 3
+          anyOf: [{maxProperties: 2, required: [simulator-only]}, {maxProperties: 2, required: [may-fail]}, {minProperties: 3, required: [simulator-only, may-fail]}]
           fields:
             <<: *steps
             simulator-only: {<<: *flag, doc: Whether a physical board leaves the step out.}
+            may-fail: {<<: *flag, doc: Whether a failure of the step is only a warning.}
             migrate: &no_value {type: "null"}
             restart: *no_value
             stop-control-plane: *no_value

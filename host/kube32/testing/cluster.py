@@ -109,7 +109,7 @@ class TemporaryCluster(Temporary):
 
     async def stop_control_plane(self, node: str, address: str) -> HttpTransport:
         """Kills it. Returns a connection to the kubelet at `address`, with the control plane's certificate."""
-        await asyncio.to_thread(self._kill, NAME)
+        await self.cut(NAME)
         pki = self._folder / NAME / "pki"
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
         context.load_verify_locations(pki / "ca.pem")
@@ -118,9 +118,13 @@ class TemporaryCluster(Temporary):
             f"https://{address}", ssl_context=context, server_hostname=node + NAMES.node_server_suffix
         )
 
-    async def start_control_plane(self) -> None:
+    async def cut(self, node: str) -> None:
+        """Kills one node."""
+        await asyncio.to_thread(self._kill, node)
+
+    async def start_node(self, node: str) -> None:
         """Raises UserError."""
-        await self._run("start", NAME)
+        await self._run("start", node)
 
     async def restart(self, *, power_cut: bool, outage_s: float = 0) -> None:
         """Stops all nodes, gracefully or with SIGKILL, and starts them again after the outage. Raises UserError."""

@@ -8,7 +8,6 @@ from pathlib import Path
 from kube32.boards import limits as boards_limits
 from kube32.console.errors import UserError
 from kube32.console.output import aligned
-from kube32.testing.plan import Request, Step
 from kube32.wasm.costs import records, weights
 from kube32.wasm.costs.records import Record
 
@@ -53,11 +52,10 @@ class Costs:
         settings = records.Settings(str(self._file), self._board, self._is_native, self.is_profile)
         return {records.VARIABLE: settings.encoded()}
 
-    def collect(self, side: str, step: Step | None = None) -> list[str]:
-        """Returns a warning for each new slow call on the simulator. `step` has just ended on that `side`."""
+    def collect(self, side: str, place: str = "") -> list[str]:
+        """Returns a warning for each new slow call on the simulator. `place` is that of a request that just ended."""
         if side != "simulator" or self._file is None:
             return []
-        place = Path(str(step.place)).name if step and isinstance(step.action, Request) else ""
         found, self._position = records.read(self._file, self._position)
         warnings = []
         for record in found:

@@ -11,7 +11,7 @@ from kube32.system.sockets import cause, free_port, stable_ports
 from kube32.testing import script
 from kube32.testing.channels import Connection, Datagrams
 from kube32.testing.not_yet import NotYet
-from kube32.testing.socket_steps import Send
+from kube32.testing.socket_scripts import Send
 
 
 def move_to_free_ports(pod: Obj) -> dict[str, int]:

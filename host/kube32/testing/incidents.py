@@ -37,6 +37,18 @@ class Later:
     exits: Sequence[int] = ()
     exceptions: Sequence[str] = ()
     log_texts: Sequence[str] = ()
+    is_next_any: bool = False
+    """Whether the next step may expect any incident of the present one."""
+
+    @classmethod
+    def of(cls, steps: Sequence[Later]) -> Later:
+        """Joins what each step expects, from the present one on."""
+        return cls(
+            [code for step in steps for code in step.exits],
+            [text for step in steps for text in step.exceptions],
+            [text for step in steps for text in step.log_texts],
+            any(step.is_next_any for step in steps[1:2]),
+        )
 
 
 @dataclass(slots=True)

@@ -10,8 +10,7 @@ from kube32.console.findings import Errors, Place
 from kube32.formats.yaml_io import fields
 from kube32.formats.yaml_io.nodes import error_at, line_of
 from kube32.operations.board.pin_conditions import PinCondition
-from kube32.testing import device_steps, time_steps
-from kube32.testing.device_steps import Expect
+from kube32.testing.conditions import Expect, length_ms, read_expect, read_pin
 
 _MOST_ENTRIES = 100
 _MOST_CONDITIONS = 16
@@ -62,12 +61,12 @@ def _entry(node: yaml.Node, place: Place) -> Never:
         raise error_at(
             node, f"an entry of never needs pins and readings, or only a log text, such as {_EXAMPLE}"
         )
-    conditions: list[PinCondition | Expect] = [time_steps.read_pin(pin) for pin in pins]
-    conditions += [device_steps.read_expect(reading) for reading in readings]
+    conditions: list[PinCondition | Expect] = [read_pin(pin) for pin in pins]
+    conditions += [read_expect(reading) for reading in readings]
     words = [f"pin {pin.value}" for pin in pins] + [reading.value for reading in readings]
     summary = f"never {' and '.join(words)}"
     for_ms = 0
     if "for" in given:
-        for_ms = time_steps.length_ms(given["for"], "for")
+        for_ms = length_ms(given["for"], "for")
         summary += f" for {given['for'].value}"
     return Never(summary, place, tuple(conditions), for_ms, is_simulator_only=is_simulator_only)

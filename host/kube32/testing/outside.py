@@ -7,9 +7,9 @@ from kube32.model.destinations import entries, parse
 from kube32.model.objects import annotation
 from kube32.project import destinations, manifests
 from kube32.project.wanted import Wanted
-from kube32.testing import world
 from kube32.testing.plan import CALL, FAIL, FILE, Plan
-from kube32.testing.socket_steps import PeerScript
+from kube32.testing.steps.mock import AddMock
+from kube32.testing.steps.peer import ScriptPeer
 
 
 def problem_with(host: str, file: str = FILE) -> str:
@@ -30,6 +30,6 @@ def _socket_grants(projects: Sequence[Wanted]) -> list[str]:
 
 def needs_mocks(plan: Plan, projects: Sequence[Wanted]) -> bool:
     """Whether the test would call a real host against its own words, on a node that knows nothing of mocks."""
-    has_mock = plan.first(lambda action: isinstance(action, world.Mock | PeerScript)) is not None
+    has_mock = plan.has(AddMock) or plan.has(ScriptPeer)
     may_call = any(map(destinations.may_call, projects)) or bool(_socket_grants(projects))
     return has_mock or (plan.unmocked == FAIL and may_call)

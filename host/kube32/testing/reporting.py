@@ -5,7 +5,7 @@ from collections import Counter
 from collections.abc import Sequence
 
 from kube32.conformance.runner import Result
-from kube32.testing.plan import Step
+from kube32.testing.step import Step
 from kube32.testing.suite import TestFile
 
 
@@ -15,8 +15,11 @@ class Reporter:
     A result's name has no line number, so it stays the same when a line is inserted. A repeated name gets a number.
     """
 
-    def __init__(self, test: TestFile, steps: Sequence[Step], results: list[Result]) -> None:
+    def __init__(
+        self, test: TestFile, steps: Sequence[Step], results: list[Result], *, is_silent: bool = False
+    ) -> None:
         self.test = test
+        self._is_silent = is_silent
         self._results = results
         self.failed_sides: set[str] = set()
         self._names: dict[int, str] = {}
@@ -36,7 +39,7 @@ class Reporter:
         """Returns an empty result."""
         if isinstance(subject, Step):
             place = self.test.name, subject.place.line
-            return Result(f"{side}/{self._names[id(subject)]}", place=place)
+            return Result(f"{side}/{self._names.get(id(subject), subject.summary)}", place=place)
         return Result(f"{side}/{subject}" if self.test.is_main else f"{side}/{self.test.name} {subject}")
 
     def add_silently(self, result: Result) -> None:
@@ -47,6 +50,8 @@ class Reporter:
         side = result.name.partition("/")[0]
         if result.problems:
             self.failed_sides.add(side)
+        if self._is_silent:
+            return
         passed = "warn" if result.warnings else "ok"
         verdict = "FAILED" if result.problems else "skip" if result.skipped else passed
         messages = (*result.problems, *(f"warning: {warning}" for warning in result.warnings))
@@ -55,11 +60,12 @@ class Reporter:
         # One write keeps the lines together, because each side may have a thread.
         print("".join(f"{line}\n" for line in lines), end="", flush=True)
 
-    def tell(self, side: str, subject: Step | str, problems: Sequence[str] = (), skipped: str = "") -> None:
+    def tell(self, side: str, subject: Step | str, problems: Sequence[str] = (), skipped: str = "") -> Result:
         """Adds a result that has only a verdict."""
         result = self.new(side, subject)
         result.problems, result.skipped = list(problems), skipped
         self.add(result, subject)
+        return result
 
 
 def summary(results: Sequence[Result]) -> str:

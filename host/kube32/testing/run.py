@@ -1,6 +1,7 @@
 """Runs a test plan on the simulator and, if a board is given, on the firmware, and compares the two."""
 
 import asyncio
+from collections.abc import Awaitable, Callable
 from contextlib import closing, nullcontext
 from dataclasses import dataclass, field, replace
 
@@ -22,10 +23,11 @@ from kube32.testing.costs import Costs
 from kube32.testing.history.comparison import first_difference
 from kube32.testing.history.pins import PinHistory
 from kube32.testing.history.record import Record
-from kube32.testing.plan import FAIL, STOP, Disruption, Input, Plan
+from kube32.testing.plan import FAIL, Plan
 from kube32.testing.reporting import Reporter
+from kube32.testing.rig.rig import Rig
 from kube32.testing.session import PHYSICAL, Session
-from kube32.testing.steps.runner import Observation, Steps
+from kube32.testing.steps.plug import Plug
 from kube32.testing.subject import Subject, _neighbor_nodes, read, subject_of
 from kube32.testing.suite import TestFile
 from kube32.testing.timing.meeting import Meeting
@@ -59,20 +61,24 @@ class Run:
     findings: Findings = field(default_factory=Findings)
     no_simulator: bool = False
     costs: Costs = field(default_factory=Costs)
+    script: Callable[[Session], Awaitable[None]] = Session.follow_plan
+    """Drives the session of each cluster."""
+    saves_files: bool = True
+    sessions: dict[str, Session] = field(default_factory=dict)
+    """Those that have begun, by their side."""
+    subject: Subject | None = None
     _projects: list[Wanted] = field(default_factory=list)
     _pins: list[str] = field(default_factory=list)
     """The options that give a simulated node the project's board."""
-    _seen: dict[str, dict[int, Observation]] = field(default_factory=dict)
     _histories: dict[str, PinHistory] = field(default_factory=dict)
     _physical: BoardTest | None = None
-    _subject: Subject | None = None
 
     def check(self) -> Subject:
         """Reads the projects. Raises UserError if they are faulty, or if a step cannot apply to them."""
         self._projects = read(self.test.project, self.plan)
-        self._subject = subject_of(self._projects, NAME, self.lines)
-        self._subject.check(self.plan)
-        return self._subject
+        self.subject = subject_of(self._projects, NAME, self.lines)
+        self.subject.check(self.plan)
+        return self.subject
 
     async def everywhere(
         self, board: str, hardware: str, is_alone: bool = False, cabling: Cabling | None = None
@@ -81,11 +87,11 @@ class Run:
 
         Raises UserError if a cluster does not start.
         """
-        subject = self._subject or self.check()
+        subject = self.subject or self.check()
         self.costs.choose_board(hardware or self.plan.hardware)
         pins = self._pins = ["--hardware", hardware] if hardware else []
         second = ["--nodes", "2"] if subject.has_code else []
-        is_worker = self.plan.first(lambda action: action == Disruption(STOP)) is not None
+        is_worker = self.plan.stops_control_plane
         if not is_alone:  # the simulated board takes the role whose limits apply
             limits = _limits_of(hardware, is_worker=False)
             has_two_roles = limits is not None and limits.is_control_plane
@@ -100,7 +106,7 @@ class Run:
             self._physical = BoardTest(cable, cabling.allowed_pins, self.plan, subject, is_alone=is_alone)
         elif is_alone:
             needs_mocks = outside.needs_mocks(self.plan, subject._projects)
-            second *= self.plan.first(lambda action: action == Disruption("migrate")) is not None
+            second *= self.plan.migrates
             sides.append(
                 _Side(
                     "firmware",
@@ -122,7 +128,8 @@ class Run:
         except ExceptionGroup as errors:
             raise errors.exceptions[0] from None
         if self._physical:
-            await self._on_physical(self._physical)
+            await self.on_physical(self._physical)
+            self._compare(PHYSICAL)
         elif len(sides) == len(SIDES):
             self._compare(SIDES[1])
         if len(self._histories) == len(SIDES):
@@ -135,7 +142,8 @@ class Run:
             if isinstance(nodes, VirtualCluster) and side.is_one_process:
                 nodes.declare_steady()
             await nodes.time.run(lambda: self._start(nodes, side))
-            self._save(nodes.record, side.name)
+            if self.saves_files:
+                self._save(nodes.record, side.name)
             if is_virtual:
                 self._histories[side.name] = nodes.record.pins
 
@@ -147,8 +155,9 @@ class Run:
             history = f", and the pin history in {files.vcd.name} and {files.svg.name}"
             print(f"{side:10} The log is in {files.log}{history * record.time.is_virtual}", flush=True)
 
-    async def _on_physical(self, board: BoardTest) -> None:
+    async def on_physical(self, board: BoardTest) -> None:
         """It follows the simulator's run, which shows the pins that the project needs."""
+        self._physical = board
         if not board.has_consent:
             self.reporter.tell(PHYSICAL, "deploy", skipped="the simulator has not deployed the project")
             return
@@ -162,7 +171,6 @@ class Run:
         finally:
             if problems := await board.cable.problems():
                 self.reporter.tell(PHYSICAL, "end of the test", problems)
-        self._compare(PHYSICAL)
 
     async def _start(self, nodes: TemporaryCluster, side: _Side) -> None:
         if side.name == SIDES[0]:
@@ -195,7 +203,7 @@ class Run:
             token = (await invite(cluster, name))["token"]
             await nodes.add_worker(cluster.server, token, *self._pins, name=name)
         boards += subject.boards
-        steps = Steps(
+        rig = Rig(
             replace(cluster, namespace=subject.namespace),
             nodes,
             node,
@@ -203,14 +211,16 @@ class Run:
             self.plan.timeout_s,
             self.test.output / side.name,
             self.lines,
+            subject.send,
             subject.devices,
             has_rules=bool(subject.name) and not subject.has_code,
             zone=subject.zone,
-            _shares_name=subject._shares_name,
-            _rules=subject._rules,
-            _homes=subject._homes,
-            _neighbors=boards,
-            _host_ports=subject._host_ports,
+            shares_name=subject._shares_name,
+            rules=subject._rules,
+            homes=subject._homes,
+            boards=subject.board_names,
+            host_ports=subject._host_ports,
+            neighbors=boards,
             stand_ins=self._physical.stand_ins if self._physical and side.name == PHYSICAL else None,
             never=() if side.name == PHYSICAL else self.plan.never,
             is_strict=self.plan.strict,
@@ -221,30 +231,35 @@ class Run:
             async with nodes.time.starting():
                 # A test that plugs parts itself may rely on their absence before that.
                 if not subject.has_code and not self.plan.first(
-                    lambda action: isinstance(action, Input) and action.plugs and action.part not in by_device
+                    lambda action: (
+                        isinstance(action, Plug) and action.is_plugged and action.part not in by_device
+                    )
                 ):
-                    await steps.plug_devices()
+                    await rig.inputs.plug_devices()
                 for name in boards:
-                    await steps.plug_devices(name)
+                    await rig.inputs.plug_devices(name)
             session = Session(
                 self.plan,
                 subject,
-                steps,
+                rig,
                 side.name,
                 self.reporter,
                 self.costs,
                 self._physical,
                 self.board_note,
             )
-            self._seen[side.name] = session.seen
-            await session.run()
+            self.sessions[side.name] = session
+            await self.script(session)
         finally:
-            await steps.close()
+            await rig.close()
 
     def _compare(self, other: str) -> None:
-        for number, step in enumerate(self.plan.steps):
-            simulator, firmware = (self._seen[side].get(number) for side in (SIDES[0], other))
-            if simulator is None or firmware is None:
+        journals = [
+            self.sessions[side].journal if side in self.sessions else [] for side in (SIDES[0], other)
+        ]
+        for ours, theirs in zip(*journals, strict=False):
+            step, simulator, firmware = ours.step, ours.observation, theirs.observation
+            if simulator is None or firmware is None or not step.action.is_compared:
                 continue
             result = self.reporter.new("comparison", step)
             if isinstance(simulator, bytes) and isinstance(firmware, bytes):

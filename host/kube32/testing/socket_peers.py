@@ -10,7 +10,7 @@ from kube32.system.sockets import bind_as_server
 from kube32.testing import script as testing_script
 from kube32.testing.channels import Connection, Datagrams
 from kube32.testing.not_yet import NotYet
-from kube32.testing.socket_steps import PeerReset, PeerScript, PeerSend, PeerUse, PeerWait
+from kube32.testing.socket_scripts import PeerReset, PeerScript, PeerSend, PeerUse, PeerWait
 
 
 def _first_request(replies: Mapping[bytes, bytes], received: bytes) -> tuple[bytes, int] | None:

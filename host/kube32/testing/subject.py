@@ -24,6 +24,7 @@ from kube32.project.wanted import Wanted
 from kube32.rules.objects import DEFAULT_NAME, name_in
 from kube32.testing import host_ports as testing_host_ports
 from kube32.testing import step_checks
+from kube32.testing.action import Facts
 from kube32.testing.cluster import WORKER
 from kube32.testing.plan import Plan
 
@@ -51,13 +52,15 @@ class Subject:
     boards: Sequence[str] = ()
     """The project's nodes beside the tested board."""
     rules_use_clock: bool = False
+    board_names: dict[str, str] = field(default_factory=dict)
+    """The node of each board, by the name that its Devices give it, or else by the name of its project."""
 
-    def check(self, plan: Plan) -> None:
-        """Raises UserError for the first step that cannot apply."""
-        for error in step_checks.problems(
-            plan, self.devices, has_code=self.has_code, has_log=bool(self.name), host_ports=self._host_ports
-        ):
+    def check(self, plan: Plan) -> Facts:
+        """Returns the facts for the checks of further steps. Raises UserError for the first step that cannot apply."""
+        facts = Facts(self.devices, self.has_code, bool(self._rules), self._host_ports, self.board_names)
+        for error in step_checks.problems(plan, facts):
             raise error
+        return facts
 
 
 def _neighbor_nodes(plan: Plan | None) -> list[str]:
@@ -89,6 +92,8 @@ def subject_of(read: Sequence[Wanted], node: str, lines: SourceLines, *, strict:
     projects = copy.deepcopy(list(read))
     wanted = projects[-1]
     boards = _further_boards(wanted)
+    board_names = {next(iter(nodes.of_devices(wanted)), wanted.project): node} | boards
+    board_names = {project.project: project.node for project in projects[:-1]} | board_names
     for project in projects[:-1]:
         _move(project, project.node, {})
     _move(wanted, node, boards)
@@ -138,6 +143,7 @@ def subject_of(read: Sequence[Wanted], node: str, lines: SourceLines, *, strict:
         _host_ports=host_ports[-1],
         boards=list(boards.values()),
         rules_use_clock=any("timezone" in obj.get("data", ()) for _, rules in ordered for obj in rules),
+        board_names=board_names,
     )
 
 

@@ -12,6 +12,7 @@ from kube32.formats.user_files import file_at
 from kube32.formats.yaml_io import fields
 from kube32.testing import plan
 from kube32.testing.history.files import Files
+from kube32.testing.step import is_step
 
 _SUFFIXES = (".yaml", ".yml")
 
@@ -70,7 +71,7 @@ def _may_be_a_test(file: Path) -> bool:
 
 def _has_test_field(root: yaml.Node) -> bool:
     if not isinstance(root, yaml.MappingNode):
-        return isinstance(root, yaml.SequenceNode) and any(map(plan.is_step, root.value))
+        return isinstance(root, yaml.SequenceNode) and any(map(is_step, root.value))
     return any(str(key.value).lower() in (*plan.FIELDS, "step") for key, _ in root.value)
 
 

@@ -13,7 +13,6 @@ from kube32.testing.timing.virtual import VirtualTime
 
 _LOOK_S = 0.05
 _STOP_S = 120
-_CONTROL_PLANE_START_MS = 30_000
 
 
 class VirtualCluster(TemporaryCluster):
@@ -41,13 +40,6 @@ class VirtualCluster(TemporaryCluster):
         await super().start()
         if not set(self._running().values()) <= self.time.conductor.pids:
             raise UserError("advance and stays need the k32node of this release; update KUBE32_K32NODE")
-
-    @override
-    async def start_control_plane(self) -> None:
-        """It takes a fixed time, although a process starts at the computer's pace."""
-        begun_ms = self.time.test_ms
-        await super().start_control_plane()
-        await asyncio.sleep((begun_ms - self.time.test_ms) % _CONTROL_PLANE_START_MS / 1000)
 
     @override
     async def _run(self, *arguments: str) -> None:

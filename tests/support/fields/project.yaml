@@ -46,39 +46,43 @@ test.never:
 test.projects:
   folder hardware: testing/neighbors.py:read
 step:
-  advance click clock device encoder i2c mock peer pin plug press pulse request screenshot: testing/plan.py:_READERS
-  send set signal sleep spi stays type uart unplug wait: testing/plan.py:_READERS
-  migrate power-cut restart: testing/plan.py:_DISRUPTIONS
-  start-control-plane: testing/plan.py:START
-  stop-control-plane: testing/plan.py:STOP
-  simulator-only: testing/plan.py:SIMULATOR_ONLY
+  advance click clock device encoder i2c mock peer pin plug press pulse request screenshot: testing/steps/kinds.py:READERS
+  power-cut redeploy send set signal sleep spi stays type uart unplug wait: testing/steps/kinds.py:READERS
+  migrate restart start-control-plane stop-control-plane: testing/steps/kinds.py:WORDS
+  simulator-only: testing/step.py:SIMULATOR_ONLY
+  may-fail: testing/step.py:MAY_FAIL
 step.request:
-  body compare contains eventually headers method path status: testing/plan.py:_request
+  body compare contains eventually headers method path status: testing/steps/request.py:read
 step.wait:
-  exception exit led log mock peer pin reading spi strip text within: testing/plan.py:_wait
+  exception exit led log mock peer pin reading spi strip text: testing/steps/wait.py:_CONDITIONS
+  within: testing/steps/wait.py:read
 step.wait.mock:
-  contains headers method url: testing/mock_calls.py:read
+  contains headers method url: testing/steps/waits/mock.py:read
 step.wait.peer:
-  address format received: testing/socket_steps.py:read_wait
+  address format received: testing/steps/waits/peer.py:read
 step.screenshot:
-  compare matches name: testing/plan.py:_screenshot
+  compare matches name: testing/steps/screenshot.py:read
 step.pulse:
-  count every level pin wait width: testing/plan.py:_pulse
+  count every level pin wait width: testing/steps/pulse.py:read
+step.advance:
+  to: testing/steps/advance.py:read
 step.stays:
-  for pin reading: testing/time_steps.py:read_stays
+  for pin reading: testing/steps/stays.py:read
+step.power-cut:
+  board for: testing/steps/power_cut.py:read
 step.mock:
-  body delay file headers method reason status unreachable url: testing/world.py:read_mock
+  body delay file headers method reason status unreachable url: testing/steps/mock.py:read
 step.peer:
-  address close format greeting refuse replies reset send: testing/socket_steps.py:read_peer
+  address close format greeting refuse replies reset send: testing/steps/peer.py:read
 step.send:
-  close data expect format port: testing/socket_steps.py:read_send
+  close data expect format port: testing/steps/send.py:read
 step.uart:
-  every format port replies send: testing/peers.py:read_uart
+  every format port replies send: testing/steps/uart.py:read
 step.i2c:
-  address format replies: testing/peers.py:read_i2c
+  address format replies: testing/steps/i2c.py:read
 step.spi:
-  cs format replies: testing/peers.py:read_spi
+  cs format replies: testing/steps/spi.py:read
 step.signal:
-  durations level nec pin repeat trigger: testing/signals.py:read_signal
+  durations level nec pin repeat trigger: testing/steps/signal.py:read
 step.encoder:
-  every pins steps: testing/signals.py:read_encoder
+  every pins steps: testing/steps/encoder.py:read

@@ -11,6 +11,7 @@ from kube32.console.errors import UserError
 from kube32.project import device_file
 from kube32.project.source import DEVICE_TEMPLATES
 from kube32.testing import plan
+from kube32.testing.steps.power_cut import PowerCut
 
 MANIFEST = "{apiVersion: kube32.io/v1, kind: Device, metadata: {name: fan%s}, spec: {driver: switch}}\n"
 
@@ -46,7 +47,7 @@ def test_a_template_is_short_documented_and_has_a_power_cut(tmp_path, template):
     sources = [file for file in tmp_path.iterdir() if file.name not in others]
     assert {file.name for file in sources} <= {"devices.yaml", "rules.yaml"}
     assert sum(len(file.read_text().splitlines()) for file in sources) <= 40
-    assert plan.read(tmp_path / "test.yaml").first(lambda action: action == plan.Disruption("power-cut"))
+    assert plan.read(tmp_path / "test.yaml").first(lambda action: action == PowerCut())
     table = [line for line in (tmp_path / "README.md").read_text().splitlines() if line.startswith("|")]
     for entry in device_file.read(tmp_path / "devices.yaml"):
         (row,) = [line for line in table if f"`{entry.device['metadata']['name']}`" in line]

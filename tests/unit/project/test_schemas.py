@@ -15,6 +15,8 @@ from kube32.project.source import TEMPLATES
 from kube32.rules import reader
 from kube32.sdk.rendering import project_file
 from kube32.testing import plan
+from kube32.testing.step import MAY_FAIL, SIMULATOR_ONLY
+from kube32.testing.steps import kinds
 
 SCHEMAS = schemas.schemas()
 EVERY_FIELD = """
@@ -125,8 +127,8 @@ def test_the_fields_of_a_test_are_those_of_its_reader(tmp_path):
 
     words, mappings, marked = SCHEMAS["test"]["definitions"]["step"]["anyOf"]
     steps = mappings["properties"]
-    assert ({*words["enum"]}, steps.keys()) == ({*plan._DISRUPTIONS}, {*plan._READERS, "power-cut"})
-    assert marked["properties"].keys() == {*words["enum"], *steps, plan.SIMULATOR_ONLY}
+    assert ({*words["enum"]}, steps.keys()) == ({*kinds.WORDS}, {*kinds.READERS})
+    assert marked["properties"].keys() == {*words["enum"], *steps, SIMULATOR_ONLY, MAY_FAIL}
     assert listed("x: 1") == SCHEMAS["test"]["properties"].keys()
     for name, step in steps.items():
         assert listed(f"steps: [{name}: {{x: 1}}]") == step.get("properties", {}).keys(), name

@@ -19,7 +19,7 @@ from kube32.deploy.entity_checks import unguarded
 from kube32.formats import yaml_io
 from kube32.operations.device_actions import action_of
 from kube32.rules import objects
-from kube32.testing.device_steps import read_operate
+from kube32.testing.steps.device import read as read_operate
 
 SET = {"action": "set"}
 OWN = device("garden", "own", **{"beds.max-on-s": 5})

@@ -5,8 +5,9 @@ import pytest
 from kube32.contract import text
 from kube32.formats import yaml_io
 from kube32.net.mock_log import Call
-from kube32.testing import logs, mock_calls
+from kube32.testing import logs
 from kube32.testing.incidents import Incidents, Period
+from kube32.testing.steps.waits import mock as mock_calls
 
 POD = "app"
 TIME = "1970-01-01T00:01:40Z"

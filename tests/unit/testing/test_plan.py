@@ -11,7 +11,8 @@ from click.testing import CliRunner
 from kube32.cli.command import app
 from kube32.console.errors import UserError
 from kube32.model.hardware.screen import Screen
-from kube32.testing import plan, screenshots
+from kube32.testing import plan, screenshots, step_checks
+from kube32.testing.action import Facts
 
 
 def read(folder, text):
@@ -84,7 +85,8 @@ def read(folder, text):
 )
 def test_an_error_names_its_file_and_line(tmp_path, step, line, cause):
     with pytest.raises(UserError, match=rf"test\.yaml:{line}: .*{re.escape(cause)}"):
-        read(tmp_path, f"steps:\n  - migrate\n  - {step}\n")
+        steps = read(tmp_path, f"steps:\n  - migrate\n  - {step}\n")
+        raise next(step_checks.problems(steps, Facts({}, has_code=True, has_rules=False)))
 
 
 @pytest.mark.parametrize("text", ["", "steps: []", "timeout: 5", "- migrate"])
@@ -133,8 +135,8 @@ def test_screenshots_are_compared_by_their_pixels():
 )
 def test_a_reading_is_compared_as_it_is_written(tmp_path, condition, value, holds):
     (step,) = read(tmp_path, f"steps:\n- wait:\n    reading: a.b {condition}").steps
-    assert step.action.holds({"b": value}) == holds
-    assert not step.action.holds({"c": value})
+    assert step.action.condition.holds({"b": value}) == holds
+    assert not step.action.condition.holds({"c": value})
 
 
 @pytest.mark.parametrize(
@@ -149,9 +151,9 @@ def test_a_reading_is_compared_as_it_is_written(tmp_path, condition, value, hold
 def test_the_clock_is_set_in_the_zone_of_the_rules(tmp_path, written, utc):
     (step,) = read(tmp_path, f"steps:\n- clock: {written}").steps
     now = datetime(2027, 1, 1, 23, 30, tzinfo=UTC).timestamp()
-    assert str(datetime.fromtimestamp(step.action.unix_s(now, ZoneInfo("Europe/Berlin")), UTC)).startswith(
-        utc
-    )
+    assert str(
+        datetime.fromtimestamp(step.action.clock.unix_s(now, ZoneInfo("Europe/Berlin")), UTC)
+    ).startswith(utc)
 
 
 @pytest.mark.parametrize(

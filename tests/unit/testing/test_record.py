@@ -10,7 +10,7 @@ from kube32.console.errors import UserError
 from kube32.operations.board.pin_conditions import PinCondition
 from kube32.system.virtual_time.protocol import Entry, Kind
 from kube32.testing import plan
-from kube32.testing.device_steps import Expect
+from kube32.testing.conditions import Expect
 from kube32.testing.history import plot
 from kube32.testing.history.files import Files
 from kube32.testing.history.log import Search
@@ -18,7 +18,8 @@ from kube32.testing.history.pulses import Pulses
 from kube32.testing.history.record import Record
 from kube32.testing.history.signals import signal_of
 from kube32.testing.history.spool import Spool
-from kube32.testing.steps.verdicts import Crashed, Verdicts
+from kube32.testing.incidents import Later
+from kube32.testing.rig.verdicts import Crashed, Verdicts
 from kube32.testing.timing.real import RealTime
 
 DUTIES = {"0": 0, "1": 65535, "z": "open"}
@@ -79,7 +80,7 @@ class Recorded:
         file.write_text(text)
         read = plan.read(file)
         verdicts = Verdicts(self.record, read.never, lambda pod: pod == "app", is_strict=is_strict)
-        verdicts.look_ahead(read.steps)
+        verdicts.look_ahead(Later.of([step.action.expects for step in read.steps]))
         return verdicts
 
 

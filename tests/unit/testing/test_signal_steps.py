@@ -17,7 +17,7 @@ async def sent_by(action):
         async def request(self, _method, *path, body):
             self.sent = f"{'/'.join(path)} {body.decode()}"
 
-    await getattr(action, "after", action).apply(board := Board())
+    await action.input.apply(board := Board())
     return board.sent
 
 
@@ -33,7 +33,7 @@ async def sent_by(action):
 async def test_steps(tmp_path, step, sent, seconds):
     action = action_of(tmp_path, step)
     assert await sent_by(action) == sent
-    assert action.is_wiring if seconds is None else action.seconds == seconds
+    assert action.suits_setup if seconds is None else action.seconds == seconds
 
 
 @pytest.mark.parametrize(("address", "frame"), [("4", "04fb45ba"), ("0x1234", "341245ba")])

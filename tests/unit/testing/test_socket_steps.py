@@ -9,6 +9,7 @@ from tests.patience import PATIENCE_S
 
 from kube32.console.errors import UserError
 from kube32.testing import host_ports, outside, plan, step_checks
+from kube32.testing.action import Facts
 from kube32.testing.not_yet import NotYet
 from kube32.testing.socket_peers import SocketPeers, _first_request
 
@@ -23,7 +24,7 @@ def read(folder, text):
 
 @pytest.fixture
 def step(tmp_path):
-    return lambda text: read(tmp_path, f"steps: [{text}]").steps[0].action
+    return lambda text: read(tmp_path, f"steps: [{text}]").steps[0].action.exchange
 
 
 async def eventually(attempt, action):
@@ -100,7 +101,9 @@ steps:
 - send: {{port: 21/udp, data: '01'}}
 """,
     )
-    no_peer, no_port = step_checks.problems(steps, {}, has_code=True, has_log=True, host_ports=["21"])
+    no_peer, no_port = step_checks.problems(
+        steps, Facts({}, has_code=True, has_rules=False, host_ports=["21"])
+    )
     assert no_peer.line == 4 and "no peer at this address" in no_peer.message
     assert no_port.line == 8 and "no host port 21/udp; add it to listen" in no_port.message
 

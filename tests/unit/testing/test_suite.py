@@ -9,9 +9,10 @@ from tests.support.checking import write
 from kube32.console.errors import UserError
 from kube32.contract import paths
 from kube32.testing import plan, step_checks, suite
+from kube32.testing.action import Facts
 from kube32.testing.boards import default_board
 from kube32.testing.reporting import Reporter
-from kube32.testing.steps import clocks
+from kube32.testing.steps import clock
 
 DEVICES = "devices: {valve: {driver: switch, pins: {pin: 15}}}"
 VALVE = {"metadata": {"name": "valve"}, "spec": {"driver": "switch"}}
@@ -129,7 +130,9 @@ def test_a_mistake_in_a_field_is_named_with_its_line(tmp_path, text, problem):
     ],
 )
 def test_a_condition_that_a_test_could_not_follow_is_refused(tmp_path, text, problem):
-    (error,) = step_checks.problems(read(tmp_path, text), {"valve": VALVE}, has_code=True, has_log=True)
+    (error,) = step_checks.problems(
+        read(tmp_path, text), Facts({"valve": VALVE}, has_code=True, has_rules=False)
+    )
     assert problem in str(error)
 
 
@@ -142,11 +145,11 @@ def test_a_clock_step_that_the_rules_would_take_for_a_correction_is_refused(tmp_
     (step,) = read(tmp_path, f"steps: [clock: '{written}']").steps
     if is_refused:
         with pytest.raises(UserError, match="do not repeat those times"):
-            clocks.check(step.action, now_s, UTC)
+            clock.check(step.action.clock, now_s, UTC)
     else:
-        clocks.check(step.action, now_s, UTC)
+        clock.check(step.action.clock, now_s, UTC)
 
 
 def test_the_runner_knows_the_greatest_correction_of_the_rules():
     source = (paths.ROOT / "firmware/modules/rules/clock.h").read_text()
-    assert f"MAX_STEP_MINUTES = {clocks.CORRECTION_MINUTES}," in source
+    assert f"MAX_STEP_MINUTES = {clock.CORRECTION_MINUTES}," in source

@@ -5,7 +5,7 @@ import pytest
 
 from kube32.client.board import RemoteBoard
 from kube32.operations.board import actions
-from kube32.testing.steps.wiring import Wiring
+from kube32.testing.rig.wiring import Wiring
 
 
 @pytest.fixture

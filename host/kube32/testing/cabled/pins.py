@@ -11,8 +11,7 @@ from kube32.contract.hardware import HARDWARE_LIMITS
 from kube32.model.hardware import allocation
 from kube32.model.hardware.requests import request_of
 from kube32.model.objects import Obj, labels_of, name_of, node_of
-from kube32.testing.device_steps import Click
-from kube32.testing.plan import Input, Step
+from kube32.testing.step import Step
 
 Uses = dict[int, list[str]]
 """What each GPIO is used for."""
@@ -48,7 +47,7 @@ def uses_of(node: Obj, pods: Iterable[Obj], steps: Iterable[Step]) -> Uses:
             for pin in made.pins - {channel + 1 for channel in made.channels}:
                 uses[pin].append(_user(pod) + _role(made, pin))
     for step in steps:
-        for pin in _pins_of(step):
+        for pin in step.action.driven_pins:
             if not uses[pin]:
                 uses[pin].append(f"the step {step.title}")
     return uses
@@ -83,9 +82,3 @@ def _role(held: allocation.Allocation, pin: int) -> str:
             if settings.get(role) == pin:
                 return f" ({role.upper()} of {_BUSES[kind]} {number})"
     return " (an input)" if pin in held.inputs else ""
-
-
-def _pins_of(step: Step) -> tuple[int, ...]:
-    if isinstance(step.action, Click) and not step.action.device:
-        return (step.action.pin,)
-    return step.action.pins if isinstance(step.action, Input) else ()

@@ -25,8 +25,8 @@ from kube32.operations import push
 from kube32.operations.board import actions
 from kube32.operations.board.inputs import uncalibrated
 from kube32.rules.catalog import known
+from kube32.testing.changes import Change
 from kube32.testing.not_yet import NotYet
-from kube32.testing.plan import Action, Input, Measure, Plan
 
 DRIVER = "stand-in"
 _MEMORY = "6Ki"
@@ -40,20 +40,12 @@ _LEAST_INTERVAL_MS = 1000  # a reader of tags polls more often, but publishes on
 _DECIMALS = {"co2_ppm": 0, "voltage_v": 3}  # as the built-in drivers print them; all others have two
 _STATES = {"ok": True, "absent": False}
 _NO_TAG = "none"
-Change = Mapping[str, str] | bool
-"""The values that a part measures, or whether it is plugged in."""
+_Changes = Mapping[str, Change]
 
 
 def module() -> bytes:
     """The stand-in's WebAssembly."""
     return resources.files(__package__).joinpath("stand-in.wasm").read_bytes()
-
-
-def changes_of(action: Action) -> dict[str, Change]:
-    """What a `set`, `plug` or `unplug` step does, by the name of its Device, part or input."""
-    if isinstance(action, Measure):
-        return dict(action.targets)
-    return {action.part: action.plugs} if isinstance(action, Input) and action.part else {}
 
 
 @dataclass(slots=True)
@@ -112,24 +104,32 @@ def _is_sensor(spec: Obj) -> bool:
 
 
 class StandIns:
-    """The state of the stand-ins, at first as the plan's setup leaves it. `devices` are those on the tested board.
+    """The state of the stand-ins, at first as the setup leaves it. `devices` are those on the tested board.
 
+    `setup` and `steps` have the changes of each step.
     With `has_code`, a program may read an input of the board itself, so no stand-in can replace that.
     """
 
-    def __init__(self, plan: Plan, devices: Mapping[str, Obj], *, has_code: bool) -> None:
+    def __init__(
+        self,
+        setup: Sequence[_Changes],
+        steps: Sequence[_Changes],
+        devices: Mapping[str, Obj],
+        *,
+        has_code: bool,
+    ) -> None:
         self._candidates = {name: each for name, each in devices.items() if _is_sensor(spec_of(each))}
         self._has_code = has_code
         self._sensors: dict[str, _Sensor] = {}
         self._are_told = True
         self._is_deployed = False
-        for step in (*plan.setup, *plan.steps):
-            for target, change in changes_of(step.action).items():
+        for changes in (*setup, *steps):
+            for target, change in changes.items():
                 for name, own in self.resolve(target, change).items():
                     sensor = _Sensor(dict(spec_of(devices[name])), is_plugged=own is not True)
                     self._sensors.setdefault(name, sensor)
-        for step in plan.setup:
-            for target, change in changes_of(step.action).items():
+        for changes in setup:
+            for target, change in changes.items():
                 self._apply(target, change)
 
     @property

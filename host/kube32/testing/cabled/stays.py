@@ -3,14 +3,17 @@
 import asyncio
 import time
 from collections.abc import Awaitable, Callable, Collection, Mapping
+from typing import TYPE_CHECKING
 
 from kube32.client.board import RemoteBoard
 from kube32.console.errors import UserError
 from kube32.model.objects import Obj, spec_of
 from kube32.operations.board.pin_conditions import PinCondition, driven_duty, duty_text
-from kube32.testing.device_steps import Expect
-from kube32.testing.monitor import Monitor
+from kube32.testing.conditions import Expect
 from kube32.testing.not_yet import NotYet
+
+if TYPE_CHECKING:
+    from kube32.testing.monitor import Monitor  # slow to import
 
 _POLL_S = 0.5
 

@@ -5,32 +5,25 @@ from collections.abc import Mapping
 from kube32.console.errors import UserError
 from kube32.contract.hardware import PARTS
 from kube32.model.objects import Obj, spec_of
-from kube32.testing.cabled import stays
-from kube32.testing.cabled.stand_ins import Change, StandIns, changes_of
-from kube32.testing.device_steps import Operate
-from kube32.testing.plan import SIMULATOR_ONLY, START, STOP, Disruption, Plan
-from kube32.testing.time_steps import Advance
+from kube32.testing.action import OnCable
+from kube32.testing.cabled.stand_ins import StandIns
+from kube32.testing.changes import Change
+from kube32.testing.plan import Plan
+from kube32.testing.step import SIMULATOR_ONLY
 
 MOST_MINUTES = 60
-_UNRECORDED = "the board can follow only a pin, a switch, a light that is off, and a stand-in"
-_SCREEN = "the board cannot read its screen back"
-_SCRIPTED = "the board has no scripted parts"
-_TIMED = "the board cannot send timed signals to its own pins"
-_SOCKETS = "the USB link carries no sockets of pods"
-# By the first words of a step's summary.
-_REASONS = {
-    "screenshot": _SCREEN,
-    "wait text": _SCREEN,
-    "wait strip": "the board does not record the colors of a strip",
-    "wait spi": "the board does not record what it sends over SPI",
-    **dict.fromkeys(("uart", "i2c", "spi"), _SCRIPTED),
-    **dict.fromkeys(("pulse", "signal", "encoder"), _TIMED),
-    **dict.fromkeys(("peer", "wait peer", "send"), _SOCKETS),
-}
-_REASONS_OF_A_CONTROL_PLANE = {
-    **dict.fromkeys((STOP, START), "the board is its own control plane"),
-    **dict.fromkeys(("mock", "wait mock"), "only a control plane on this computer has mocks"),
-}
+
+
+class Unsupported(UserError):
+    """`causes` has a line for each step that cannot run on the board."""
+
+    def __init__(self, causes: list[str]) -> None:
+        lines = [f"  {cause}" for cause in causes]
+        advice = f'To leave a step out there, add "{SIMULATOR_ONLY}: true" to it.'
+        super().__init__(
+            "\n".join(["these steps cannot run on the board, which has not been touched:", *lines, advice])
+        )
+        self.causes = causes
 
 
 def check(
@@ -41,36 +34,26 @@ def check(
     *,
     is_alone: bool,
 ) -> None:
-    """Raises UserError with all such steps. `devices` are on the board, and those `elsewhere` on simulated ones."""
-    reasons = _REASONS | (_REASONS_OF_A_CONTROL_PLANE if is_alone else {})
-    lines = []
+    """Raises Unsupported. `devices` are on the board, and those `elsewhere` on simulated ones."""
+    board = OnCable(devices, stand_ins.names, is_alone)
+    causes = []
     left_ms = 60_000 * MOST_MINUTES
     for step in (*plan.setup, *plan.steps):
-        found = [reason for words, reason in reasons.items() if f"{step.summary} ".startswith(f"{words} ")]
-        for target, change in changes_of(step.action).items():
+        found = list(filter(None, [step.action.cable_problem(board)]))
+        for target, change in step.action.changes.items():
             if target not in elsewhere and not _is_settable(target, change, devices, stand_ins):
                 found.append(f"no stand-in driver can do this for {target}")
-        if isinstance(step.action, Operate) and step.action.device in stand_ins.names:
-            found.append(f"{step.action.device} has a stand-in driver, which takes no actions")
-        condition = step.action.condition if isinstance(step.action, Advance) else None
-        if condition and not stays.is_checkable(condition, devices, stand_ins.names):
-            found.append(_UNRECORDED)
-        elif isinstance(step.action, Disruption) and step.action.outage_ms:
-            found.append("the cable cannot keep the board without power")
-        elif step.virtual_ms > left_ms:
+        if step.action.virtual_ms > left_ms:
             found.append(
                 f"advance and stays wait in real time there, for at most {MOST_MINUTES} minutes in all"
             )
-        else:
-            left_ms -= step.virtual_ms
+        elif not found:
+            left_ms -= step.action.virtual_ms
         if found:
-            lines.append(f"  {step.title}: {found[0]}")
-    lines += [f"  {never.title}: the board keeps no record of the whole test" for never in plan.never]
-    if lines:
-        advice = f'To leave a step out there, add "{SIMULATOR_ONLY}: true" to it.'
-        raise UserError(
-            "\n".join(["these steps cannot run on the board, which has not been touched:", *lines, advice])
-        )
+            causes.append(f"{step.title}: {found[0]}")
+    causes += [f"{never.title}: the board keeps no record of the whole test" for never in plan.never]
+    if causes:
+        raise Unsupported(causes)
 
 
 def _is_settable(target: str, change: Change, devices: Mapping[str, Obj], stand_ins: StandIns) -> bool:

@@ -87,11 +87,12 @@ class PinHistory:
             pin = Pin(TESTED if node == self._tested_node else node, int(number))
             self._add(pin, self.timeline.test_ms(at_ms), None if duty == "open" else int(duty))
 
-    def open_all(self, node_ms: int) -> None:
-        """For nodes that are about to stop."""
+    def open_all(self, node_ms: int, board: str | None = None) -> None:
+        """For all nodes, or one board, that are about to stop."""
         self.update(node_ms)
         for pin in self.changes:
-            self._add(pin, self.end_ms, None)
+            if board in (None, pin.board):
+                self._add(pin, self.end_ms, None)
 
     def _add(self, pin: Pin, at_ms: int, duty: int | None) -> None:
         if duty != self.duty_of(pin):

@@ -1,6 +1,7 @@
 """The changes of each Device's readings, from the events that its driver publishes."""
 
 from collections import defaultdict
+from collections.abc import Collection
 from typing import NamedTuple
 
 from kube32.model.devices import parse_report, problem_of, readings_of
@@ -38,10 +39,10 @@ class ReadingHistory:
             readings = readings_of(report) if report["ok"] else levels
             self._add(device, Reported(at_ms, readings, "" if report["ok"] else problem_of(report)))
 
-    def end_all(self, at_ms: int) -> None:
-        """Records that the nodes are about to stop."""
+    def end_all(self, at_ms: int, devices: Collection[str] | None = None) -> None:
+        """Records that all Devices, or some, are about to stop."""
         for device, changes in self.changes.items():
-            if changes:
+            if changes and (devices is None or device in devices):
                 self._add(device, Reported(at_ms, None, _STOPPED))
 
     def _add(self, device: str, reported: Reported) -> None:

@@ -62,6 +62,15 @@ class Record:
         self.log.first_searched = len(self.log.lines)
         self._runs.clear()
 
+    def note_stop_of(self, board: str, devices: Collection[str]) -> None:
+        """Records that one board is about to stop, with its Devices. `board` is as in a Pin."""
+        self.pins.open_all(self.time.node_ms, board)
+        self.readings.end_all(self.time.test_ms, devices)
+
+    def wake(self) -> None:
+        """Ends a `rest` now."""
+        self._news.set()
+
     @contextmanager
     def awaiting(self, kind: Kind, is_awaited: Callable[[], bool]) -> Iterator[None]:
         """Meanwhile, `rest` ends at the first entry of this kind after which `is_awaited` returns true."""

@@ -7,7 +7,7 @@ from typing import NamedTuple, Protocol
 from kube32.operations.board.pin_conditions import PinCondition, duty_text
 from kube32.operations.devices import readings_text
 from kube32.system.virtual_time.protocol import Kind
-from kube32.testing.device_steps import Expect
+from kube32.testing.conditions import Expect
 from kube32.testing.history.pins import TESTED, Pin
 from kube32.testing.history.record import Record
 

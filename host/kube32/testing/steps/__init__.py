@@ -1,1 +1,1 @@
-"""Runs the steps of a test: `runner` takes them in order, and each kind of step has a module."""
+"""The steps of a test. Each module has one step's reader, check, run and support on a cable."""

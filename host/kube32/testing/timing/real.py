@@ -67,5 +67,10 @@ class RealTime:
         self.timeline.resume(self.node_ms, outage_ms)
         self.hold_file.unlink()
 
+    @asynccontextmanager
+    async def booting(self, *, holds_pods: bool = False) -> AsyncIterator[None]:
+        """Entered while one node starts and the others run. Only virtual time can hold the pods meanwhile."""
+        yield
+
     async def align(self, *, after_start: bool) -> None:
         """Called between steps. `after_start` is true if the last one has started nodes or pods."""

@@ -12,6 +12,8 @@ from kube32.testing.timing.meeting import Meeting
 from kube32.testing.timing.real import RealTime
 from kube32.testing.timing.timeline import next_start_ms
 
+BOOT_MS = 30_000
+
 
 class VirtualTime(RealTime):
     """The steps of each cluster run on a thread of their own, whose event loop follows that cluster's clock."""
@@ -108,6 +110,16 @@ class VirtualTime(RealTime):
         await self._sleep_ms(next_start_ms(self.conductor.now_ms + 1) - self.conductor.now_ms)
         self.timeline.resume(self.conductor.now_ms, outage_ms)
         self.conductor.pod_offset_ms = self.timeline.pod_offset_ms
+        self.conductor.holds_pods = False
+
+    @override
+    @asynccontextmanager
+    async def booting(self, *, holds_pods: bool = False) -> AsyncIterator[None]:
+        """It takes a fixed time, although a process starts at the computer's pace."""
+        begun_ms = self.test_ms
+        self.conductor.holds_pods = holds_pods
+        yield
+        await self._sleep_ms((begun_ms - self.test_ms) % BOOT_MS)
         self.conductor.holds_pods = False
 
     @override
