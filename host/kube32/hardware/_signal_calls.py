@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from kube32.contract import ABI, text
 from kube32.contract.hardware import HARDWARE_LIMITS
+from kube32.hardware import forwarded_parts
 from kube32.hardware.board import Board
 from kube32.hardware.errors import BUSY, DENIED, FAULT, INVALID, IO
 from kube32.hardware.signals import FALLING, RISING, EdgeQueue, SpiTraffic, Strip, pixel_bytes
@@ -91,14 +92,24 @@ class SignalCalls:
         traffic = self.board.spi.setdefault(sck, SpiTraffic())
         traffic.hz, traffic.mode = bus.hz, bus.mode
         traffic.add(sent)
-        for pin in (self.board.pins[number] for number in self.held.outputs):
-            if pin.spi_peer and pin.mode == "output" and not pin.latch:
-                wired_and = int.from_bytes(received) & int.from_bytes(pin.spi_peer.exchange(sent))
+        for number in sorted(self.held.outputs):
+            if reply := self._reply_behind(number, sent):
+                wired_and = int.from_bytes(received) & int.from_bytes(reply)
                 received = wired_and.to_bytes(len(sent))
         self.memory.write(out, b"\xff" * count if bus.miso in _NO_PIN else received[:count])
         if (seconds := 8 * len(sent) / bus.hz) > 0.001:
             self.sleep(seconds)
         return len(sent)
+
+    def _reply_behind(self, chip_select: int, sent: bytes) -> bytes:
+        """Returns the reply of the part with this chip select, or nothing if no part is selected there."""
+        pin = self.board.pins[chip_select]
+        if pin.mode != "output" or pin.latch:
+            return b""
+        if reply := forwarded_parts.on_spi(chip_select, sent, is_newly_selected=pin.is_newly_selected):
+            pin.is_newly_selected = False
+            return reply
+        return pin.spi_peer.exchange(sent) if pin.spi_peer else b""
 
     def k32_strip_write(self, number: int, data: int, length: int, flags: int) -> int:
         """Takes as long as the frame does."""

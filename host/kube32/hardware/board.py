@@ -46,6 +46,8 @@ class Pin:
     """From k32_gpio_timeout: a time in microseconds, and the level that the output takes then."""
     strip: Strip | None = None
     spi_peer: SpiPeer | None = None
+    is_newly_selected: bool = True
+    """Whether it has fallen, or changed its mode, since the last transfer of a test's SPI part."""
     queues: list[EdgeQueue] = field(default_factory=list)
     on_timeout: Callable[[int], None] | None = None
     listeners: list[Callable[[], None]] = field(default_factory=list)
@@ -68,6 +70,12 @@ class Pin:
         if self.outside is not None:
             return self.outside
         return self.has_resistor or {"pull-up": True, "pull-down": False}.get(self.mode)
+
+    def select(self) -> None:
+        """Begins a new frame of the SPI part that has this chip select."""
+        self.is_newly_selected = True
+        if self.spi_peer:
+            self.spi_peer.heard = b""
 
     def advance(self, now_us: int) -> None:
         """Applies a timeout that has passed, and the edges of the pulse train, each with its exact time."""
@@ -246,8 +254,8 @@ class Board:
         """Also ends PWM and the pin's interrupts."""
         pin = self.pins[number]
         pin.advance(self.now_us)
-        if pin.spi_peer and mode != pin.mode:
-            pin.spi_peer.heard = b""
+        if mode != pin.mode:
+            pin.select()
         pin.mode, pin.pwm, pin.reads = mode, None, 0
         self._record(number)
         self.end_interrupts(number)
@@ -275,8 +283,7 @@ class Board:
         self._record(number)
         if not falls:
             return
-        if pin.spi_peer:
-            pin.spi_peer.heard = b""
+        pin.select()
         for other in self.pins.values():
             if other.train.trigger == number:
                 train = replace(other.train, edges=0, start_us=now_us + HARDWARE_LIMITS.signal_delay_us)
@@ -299,6 +306,11 @@ class Board:
         if found != TIMEOUT:
             self._deselect()
         return found
+
+    def receive_on_uart(self, port: int, data: bytes) -> None:
+        """The bytes are lost if no pod has the port."""
+        if port in self.uarts:
+            self.uarts[port].receive(data)
 
     @property
     def has_free_rmt_channel(self) -> bool:

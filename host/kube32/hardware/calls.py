@@ -9,6 +9,7 @@ from typing import Protocol
 
 from kube32.contract import ABI, text
 from kube32.contract.hardware import HARDWARE_LIMITS
+from kube32.hardware import forwarded_parts
 from kube32.hardware._signal_calls import SignalCalls
 from kube32.hardware.board import MODES, Board, Claim, Uart
 from kube32.hardware.buses import Buses, frame_bits
@@ -316,7 +317,10 @@ class Calls:
         fifo_load = min(length + count, HARDWARE_LIMITS.i2c_fifo_bytes)
         if fifo_load > _i2c_bytes_within(HARDWARE_LIMITS.i2c_timeout_ms, settings["hz"]):
             return TIMEOUT
+        self._board.parts.stretched_ms = 0
         found = self._board.transfer(device, self._memory.read(data, length), count)
+        if self._board.parts.stretched_ms:
+            self._sleep(self._board.parts.stretched_ms / 1000)
         if found == TIMEOUT:
             self._sleep(
                 (HARDWARE_LIMITS.i2c_timeout_ms if length + count else HARDWARE_LIMITS.i2c_probe_timeout_ms)
@@ -339,9 +343,11 @@ class Calls:
             return error
         uart = self._board.uarts[port]
         settings = self._held.buses[f"uart-{port}"]
+        wire_ms = 1000 * frame_bits(settings) * length // settings["baud"]
+        is_forwarded = length > 0 and forwarded_parts.on_uart(port, self._memory.read(data, length), wire_ms)
         self._sleep(frame_bits(settings) * length / settings["baud"])
         uart.sent = (uart.sent + self._memory.read(data, length))[-HARDWARE_LIMITS.uart_buffer_bytes :]
-        if length and port in self._board.uart_peers:
+        if length and not is_forwarded and port in self._board.uart_peers:
             uart.receive(self._board.uart_peers[port].reply_on_uart(uart.sent))
         return self._changed(length)
 

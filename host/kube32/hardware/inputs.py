@@ -73,7 +73,7 @@ async def set_input(board: Board, path: str, body: bytes) -> None:
         elif kind in ("uart-peers", "i2c-peers") and 0 <= number < 128:
             peers = board.uart_peers if kind == "uart-peers" else board.parts.peers
             if body:
-                peers[number] = Peer(path, body)
+                peers[number] = Peer(path, body, peers.get(number))
             else:
                 peers.pop(number, None)
         elif kind == "parts":

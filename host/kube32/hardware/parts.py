@@ -8,6 +8,7 @@ from collections.abc import Callable, Collection
 
 from kube32.contract import text
 from kube32.contract.hardware import HARDWARE_LIMITS
+from kube32.hardware import forwarded_parts
 from kube32.hardware.errors import IO, NODEV, TIMEOUT, InputError, bad_input, no_input
 from kube32.hardware.mfrc522 import Mfrc522, Tag
 from kube32.hardware.peers import Peer
@@ -198,6 +199,8 @@ class Parts:
         self._clock = clock
         self._parts: dict[str, _Table] = {}
         self.peers: dict[int, Peer] = {}  # by address; one hides the part there
+        self.stretched_ms = 0
+        """For how long the parts of a test have held the clock low, since a caller reset this."""
 
     def define(self, name: str, definition: Obj) -> None:
         """Adds or replaces a part from its normalized definition."""
@@ -260,6 +263,10 @@ class Parts:
 
     def transfer(self, address: int, data: bytes, count: int) -> bytes | int:
         """The bytes read, or an error of the pod ABI."""
+        if answer := forwarded_parts.on_i2c(address, data, count):
+            error, delay_ms, read = answer
+            self.stretched_ms += delay_ms
+            return error or read
         if address in self.peers:
             return self.peers[address].transfer(data, count)
         present = [part for part in self._parts.values() if part.state != "absent" and part.pin < 0]
@@ -275,7 +282,8 @@ class Parts:
     @property
     def addresses(self) -> set[int]:
         """Those at which a part or a peer may respond."""
-        return {part.address for part in self._parts.values()} | self.peers.keys()
+        own = {part.address for part in self._parts.values()}
+        return own | self.peers.keys() | forwarded_parts.i2c_addresses()
 
     def on_pin(self, pin: int) -> WireSensor | None:
         """What responds on a pin; None if a part holds the line low."""

@@ -9,11 +9,14 @@ _LINE = re.compile(rb"((?:[0-9a-f]{2})*):((?:[0-9a-f]{2})*)")
 
 
 class Peer:
-    """Replies to requests. Raises InputError for an invalid script, which `path` names."""
+    """Replies to requests. Raises InputError for an invalid script, which `path` names.
 
-    def __init__(self, path: str, script: bytes) -> None:
+    A peer remembers the last write to the peer that it `replaces`.
+    """
+
+    def __init__(self, path: str, script: bytes, replaces: Peer | None = None) -> None:
         self._replies: list[tuple[bytes, bytes]] = []
-        self._written = b""
+        self._written: bytes = replaces._written if replaces else b""
         for line in script.removesuffix(b"\n").split(b"\n"):
             if not (match := _LINE.fullmatch(line)):
                 raise bad_input(path, RULE)

@@ -36,6 +36,7 @@ def offers_of(options: SimOptions) -> list[Offer]:
                 board.keep_history(history.PinHistory(Path(file), offers[0][0].name, board.now_us))
             if virtual_time.current:
                 virtual_time.current.before_reports.append(board.apply_timeouts)
+                virtual_time.current.connect_board(offers[0][0].name, board.receive_on_uart)
         if options.profile == "laptop":  # any other profile is the user's choice of limits
             use_real_limits(offers[0][1], is_worker=options.worker)
         if board:

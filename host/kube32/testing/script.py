@@ -7,6 +7,8 @@ import yaml
 from kube32.formats.yaml_io import fields
 from kube32.formats.yaml_io.nodes import error_at
 
+REPLIES_BYTES = 4096
+"""The most that a board accepts as the result of `encode_replies`."""
 _SHOWN_BYTES = 200
 
 
@@ -39,6 +41,11 @@ def read_replies(given: Mapping[str, yaml.Node], request_bytes: int = 0) -> dict
         if requests.count(request) > 1:
             raise error_at(key, "this request has two replies")
     return dict(pairs)
+
+
+def encode_replies(replies: Mapping[bytes, bytes]) -> bytes:
+    """Returns the script of a simulated board's peer."""
+    return "\n".join(f"{request.hex()}:{reply.hex()}" for request, reply in replies.items()).encode()
 
 
 def show(data: bytes, as_text: bool) -> str:

@@ -31,7 +31,7 @@ class Board:
         self.turn()
 
     def turn(self):
-        turn = protocol.Turn(self.now_ms, self.now_ms, DATE_MS, DATE_MS, False, 0)
+        turn = protocol.Turn(self.now_ms, self.now_ms, DATE_MS, DATE_MS, False, 0, 0)
         self.clock.write(protocol.TURN.pack(*turn))
         self.clock.flush()
         report = protocol.Report(*protocol.REPORT.unpack(self.clock.read(protocol.REPORT.size)))

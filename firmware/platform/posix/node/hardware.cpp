@@ -1,6 +1,8 @@
 // The models are those of the named variant. The firmware has to detect a built-in one, as on a chip.
 #include "hardware.hpp"
 
+#include "models/forwarded_parts.hpp"
+
 #include "kube32/base/words.hpp"
 #include "kube32/generated/board.hpp"
 #include "kube32/generated/messages_hardware.hpp"
@@ -82,6 +84,9 @@ Error SimulatedHardware::start(async::Loop &loop, CommandLine &line, Machine &ma
     }
     {
         const heap::OffBoard of_the_model;
+        if (hardware::models::forwarding != nullptr) {
+            hardware::models::forwarding->node = line.options.name;
+        }
         if (const Error error = models_->parts.add_listed(line.i2c_parts)) {
             return Error(ErrorKind::argument, "--sim-i2c: " + std::string(error.text()));
         }

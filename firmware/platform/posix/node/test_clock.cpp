@@ -1,6 +1,8 @@
 // host/kube32/system/virtual_time/protocol.py describes the messages.
 #include "test_clock.hpp"
 
+#include "models/forwarded_parts.hpp"
+
 #include "kube32/base/interrupts.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/names.hpp"
@@ -21,6 +23,7 @@
 #include <cstdlib>
 #include <cstring>
 #include <map>
+#include <set>
 #include <string>
 
 namespace kube32::node {
@@ -30,18 +33,29 @@ namespace {
 constexpr std::string_view device_topics = "device.";
 
 struct Turn {
-    int64_t now_ms, until_ms, unix_offset_ms, pod_offset_ms, holds_pods, stops_at;
+    int64_t now_ms, until_ms, unix_offset_ms, pod_offset_ms, holds_pods;
+    int32_t stops_at, trailer_bytes;
 };
 
 struct Report {
-    int64_t now_ms, due_ms, has_traffic, fault, trailer_bytes;
+    int64_t now_ms, due_ms, has_traffic;
+    int32_t fault, transfer_bytes;
+    int64_t trailer_bytes;
+};
+
+struct TransferHead {
+    hardware::models::Forwarding::Bus bus;
+    uint16_t number;
+    uint32_t argument;
 };
 
 enum class Kind : uint16_t { event = 1, line = 2, exit = 4, pin = 8 };
 
+enum class Order : uint16_t { parts = 1, uart_input, answer };
+
 struct EntryHead {
     int64_t at_ms;
-    Kind kind;
+    uint16_t kind; // a Kind or an Order
     uint16_t source_bytes;
     uint32_t payload_bytes;
 };
@@ -50,8 +64,14 @@ template <class T> std::string_view bytes_of_record(const T &record) {
     return {reinterpret_cast<const char *>(&record), sizeof record};
 }
 
+template <class T> T consume_record(std::string_view &data) {
+    T record{};
+    data.remove_prefix(data.copy(reinterpret_cast<char *>(&record), sizeof record));
+    return record;
+}
+
 // It uses read, write and a plain system call, which the model of a board's Wi-Fi does not count.
-class TestClock final : public platform::VirtualTime {
+class TestClock final : public platform::VirtualTime, public hardware::models::Forwarding {
   public:
     bool join(uint16_t port, uint64_t token) {
         sockaddr_in address{};
@@ -101,7 +121,7 @@ class TestClock final : public platform::VirtualTime {
                 move_to(due_ms);
                 continue;
             }
-            report({int64_t(now_ms_), int64_t(due_ms), has_traffic_, 0, 0}, entries_);
+            report({int64_t(now_ms_), int64_t(due_ms), has_traffic_, 0, 0, 0}, entries_);
             entries_.clear();
             must_report_ = false;
             take_turn();
@@ -175,8 +195,24 @@ class TestClock final : public platform::VirtualTime {
     }
 
     [[noreturn]] void fail(Fault fault, std::string_view pod_name) override {
-        report({int64_t(now_ms_), 0, 0, int64_t(fault), 0}, pod_name);
+        report({int64_t(now_ms_), 0, 0, int32_t(fault), 0, 0}, pod_name);
         _exit(EXIT_FAILURE);
+    }
+
+    bool has_part(Bus bus, uint32_t number) const override {
+        return node == parts_node_ && parts_.contains({bus, number});
+    }
+
+    Answer transfer(Bus bus, uint32_t number, uint32_t argument, Bytes out, MutableBytes in) override {
+        const heap::OffBoard of_the_test;
+        const TransferHead head{bus, uint16_t(number), argument};
+        entries_.append(bytes_of_record(head)).append(as_text(out));
+        report({int64_t(now_ms_), 0, 0, 0, int32_t(sizeof head + out.size()), 0}, entries_);
+        entries_.clear();
+        std::string_view rest = receive_turn();
+        const auto answer = consume_record<Answer>(rest);
+        std::copy_n(rest.begin(), std::min(rest.size(), in.size()), in.begin());
+        return answer;
     }
 
   private:
@@ -198,7 +234,7 @@ class TestClock final : public platform::VirtualTime {
 
     void note(Kind kind, std::string_view space, std::string_view name, std::string_view payload) {
         const heap::OffBoard of_the_test;
-        const EntryHead head{int64_t(now_ms_), kind, uint16_t(space.size() + 1 + name.size()),
+        const EntryHead head{int64_t(now_ms_), uint16_t(kind), uint16_t(space.size() + 1 + name.size()),
                              uint32_t(payload.size())};
         entries_.append(bytes_of_record(head)).append(space).append("/").append(name).append(payload);
         must_report_ |= stops_at(kind) || entries_.size() >= limits::virtual_log_bytes;
@@ -271,16 +307,50 @@ class TestClock final : public platform::VirtualTime {
         }
     }
 
-    void take_turn() {
-        const int64_t pod_offset_ms = turn_.pod_offset_ms;
-        auto *const into = reinterpret_cast<char *>(&turn_);
-        for (size_t filled = 0; filled < sizeof turn_;) {
-            const ssize_t got = read(runner_, into + filled, sizeof turn_ - filled);
+    void receive(char *into, size_t size) const {
+        for (size_t filled = 0; filled < size;) {
+            const ssize_t got = read(runner_, into + filled, size - filled);
             if (got == 0 || (got < 0 && errno != EINTR)) {
                 _exit(EXIT_FAILURE);
             }
             filled += size_t(std::max<ssize_t>(got, 0));
         }
+    }
+
+    // Carries out the orders of the next Turn. Returns its answer to a transfer, if it has one.
+    std::string_view receive_turn() {
+        const heap::OffBoard of_the_test;
+        receive(reinterpret_cast<char *>(&turn_), sizeof turn_);
+        orders_.resize(size_t(turn_.trailer_bytes));
+        receive(orders_.data(), orders_.size());
+        std::string_view answer;
+        for (std::string_view rest = orders_; !rest.empty();) {
+            const auto head = consume_record<EntryHead>(rest);
+            const std::string_view source = rest.substr(0, head.source_bytes);
+            const std::string_view payload = rest.substr(head.source_bytes, head.payload_bytes);
+            rest.remove_prefix(source.size() + payload.size());
+            if (Order(head.kind) == Order::answer) {
+                answer = payload;
+            } else if (Order(head.kind) == Order::parts) {
+                list_parts(source, payload);
+            } else if (Order(head.kind) == Order::uart_input && source == node && receive_on_uart) {
+                receive_on_uart(uint8_t(payload[0]), payload.substr(1));
+            }
+        }
+        return answer;
+    }
+
+    void list_parts(std::string_view on_node, std::string_view pairs) {
+        parts_node_ = on_node;
+        parts_.clear();
+        for (; !pairs.empty(); pairs.remove_prefix(2)) {
+            parts_.emplace(Bus(pairs[0]), uint8_t(pairs[1]));
+        }
+    }
+
+    void take_turn() {
+        const int64_t pod_offset_ms = turn_.pod_offset_ms;
+        receive_turn();
         if (turn_.pod_offset_ms != pod_offset_ms) {
             interrupts::raise(interrupts::clock);
         }
@@ -295,7 +365,8 @@ class TestClock final : public platform::VirtualTime {
     bool has_traffic_ = false;
     bool must_report_ = false;
     uint64_t alarm_ms_ = UINT64_MAX;
-    std::string entries_;
+    std::string entries_, orders_, parts_node_;
+    std::set<std::pair<Bus, uint32_t>> parts_;
     std::vector<pollfd> quiet_;
     std::map<uint32_t, Alarm> alarms_;
     std::map<const void *, BusyWait> busy_waits_;
@@ -330,6 +401,7 @@ Error join_test_clock() {
         return Error(ErrorKind::argument, "KUBE32_TEST_CLOCK names no running test");
     }
     platform::joined_virtual_time = &clock;
+    hardware::models::forwarding = &clock;
     return {};
 }
 

@@ -12,7 +12,7 @@ from typing import Any, NoReturn
 from kube32.system import virtual_time
 from kube32.system.virtual_time import protocol
 from kube32.system.virtual_time.loop import DELIVERY_S, ClockSelector, Ready, VirtualLoop
-from kube32.system.virtual_time.protocol import Entry, Fault, Kind, Report, Turn
+from kube32.system.virtual_time.protocol import Bus, Entry, Fault, Kind, Order, Report, Turn
 from kube32.system.virtual_time.threads import Rules, Threads
 
 _SENDING_METHODS = ("send", "sendall", "sendmsg", "sendto", "connect", "connect_ex", "shutdown", "close")
@@ -31,6 +31,10 @@ class NodeClock(ClockSelector):
         """Called when the test has shifted the wall clock of the pods."""
         self.has_traffic = False
         self.has_callbacks = False
+        self._board = ""
+        self._receive_on_uart: Callable[[int, bytes], None] = lambda _port, _data: None
+        self._parts: dict[str, set[tuple[int, int]]] = {}
+        """The Bus and the number of each part of the test, by the name of its node."""
         self._rules = rules
         self._entries = bytearray()
         self._must_report = False
@@ -86,6 +90,26 @@ class NodeClock(ClockSelector):
         if self._turn.stops_at & Kind.PIN.value:
             self._note(Kind.PIN, "", b"")
 
+    def connect_board(self, node: str, receive_on_uart: Callable[[int, bytes], None]) -> None:
+        """Names the node that has this process's board. The callback gets a port and the bytes that arrive there."""
+        self._board, self._receive_on_uart = node, receive_on_uart
+
+    def has_part(self, bus: Bus, number: int) -> bool:
+        """Whether the test has attached a part there."""
+        return (bus, number) in self._parts.get(self._board, ())
+
+    def transfer(self, bus: Bus, number: int, argument: int, written: bytes) -> tuple[int, int, bytes]:
+        """Forwards a transfer to a part of the test. Returns the fields of protocol.ANSWER and the read bytes."""
+        for catch_up in self.before_reports:
+            catch_up()
+        transfer = protocol.TRANSFER.pack(bus, number, argument) + written
+        trailer = self._entries + transfer
+        self._transmit(Report(self.now_ms, 0, False, 0, len(transfer), len(trailer)), trailer)
+        self._entries.clear()
+        answer = self._receive_turn()
+        error, delay_ms = protocol.ANSWER.unpack_from(answer)
+        return error, delay_ms, answer[protocol.ANSWER.size :]
+
     def _note(self, kind: Kind, source: str, payload: bytes) -> None:
         self._entries += Entry(self.now_ms, kind, source, payload).packed()
         if self._turn.stops_at & kind.value or len(self._entries) >= self._rules.log_bytes:
@@ -120,14 +144,14 @@ class NodeClock(ClockSelector):
     def _report(self, due_ms: int) -> None:
         for catch_up in self.before_reports:
             catch_up()
-        report = Report(self.now_ms, due_ms, self.has_traffic, 0, len(self._entries))
+        report = Report(self.now_ms, due_ms, self.has_traffic, 0, 0, len(self._entries))
         self._transmit(report, self._entries)
         self._entries.clear()
         self._must_report = False
 
     def _fail(self, fault: Fault, pod: str) -> NoReturn:
         name = pod.encode()
-        self._transmit(Report(self.now_ms, 0, False, fault, len(name)), name)
+        self._transmit(Report(self.now_ms, 0, False, fault, 0, len(name)), name)
         os._exit(1)
 
     def _transmit(self, report: Report, trailer: bytes | bytearray) -> None:
@@ -135,15 +159,33 @@ class NodeClock(ClockSelector):
             self._send(protocol.REPORT.pack(*report) + trailer)
 
     def _take_turn(self) -> None:
-        try:
-            data = self._read(protocol.TURN.size)
-        except OSError:
-            data = b""
-        if len(data) < protocol.TURN.size:
-            os._exit(1)
-        self._turn = Turn(*protocol.TURN.unpack(data))
+        self._receive_turn()
         self.now_ms = self._turn.now_ms
         self.has_traffic = False
+
+    def _receive_turn(self) -> bytes:
+        """Carries out the orders of the next Turn. Returns its answer to a transfer, if it has one."""
+        self._turn = Turn(*protocol.TURN.unpack(self._receive(protocol.TURN.size)))
+        answer = b""
+        if not self._turn.trailer_bytes:
+            return answer
+        for _, order, node, payload in protocol.entries_in(self._receive(self._turn.trailer_bytes)):
+            if order == Order.ANSWER:
+                answer = payload
+            elif order == Order.PARTS:
+                self._parts[node] = set(zip(payload[::2], payload[1::2], strict=True))
+            elif order == Order.UART_INPUT and node == self._board:
+                self._receive_on_uart(payload[0], payload[1:])
+        return answer
+
+    def _receive(self, size: int) -> bytes:
+        try:
+            data = self._read(size)
+        except OSError:
+            data = b""
+        if len(data) < size:
+            os._exit(1)
+        return data
 
 
 class _NodeLoop(VirtualLoop):

@@ -1,7 +1,8 @@
 """The messages between a test and its nodes, in the computer's byte order.
 
 A node connects to the PORT:TOKEN of its environment, and sends HELLO. After that it runs only between a Turn and its
-Report. firmware/platform/posix/node/test_clock.cpp has the same records.
+Report. A Report with a transfer interrupts the turn, and a Turn with the answer resumes it.
+firmware/platform/posix/node/test_clock.cpp has the same records.
 """
 
 import struct
@@ -15,8 +16,14 @@ DEVICE_TOPICS = "device."
 
 HELLO = struct.Struct("=2Q")
 """The token and the process ID."""
-TURN = struct.Struct("=6q")
-REPORT = struct.Struct("=5q")
+TURN = struct.Struct("=5q2i")
+REPORT = struct.Struct("=3q2iq")
+TRANSFER = struct.Struct("=HHI")
+"""The Bus, the part's number on that bus, and an argument that depends on the bus. The written bytes follow."""
+ANSWER = struct.Struct("=iI")
+"""0 or an error of the pod ABI, and the milliseconds for which the part holds the bus. The read bytes follow."""
+SPI_CHUNK_BYTES = 64
+"""The size of the SPI controller's FIFO. A node forwards a longer transfer in several chunks."""
 _ENTRY = struct.Struct("=qHHI")
 
 
@@ -33,6 +40,28 @@ class Kind(IntFlag):
     """The pin history has a new line. A node sends this entry only if its Turn stops at it."""
 
 
+class Bus(IntEnum):
+    """Where one of the test's parts is attached."""
+
+    I2C = 0
+    """The part's number is its address. A transfer's argument is the number of bytes to read."""
+    SPI = 1
+    """The part's number is its chip select. A transfer's argument is 1 if that pin has fallen since the last one."""
+    UART = 2
+    """The part's number is its port. A transfer's argument is its time on the wire, in milliseconds."""
+
+
+class Order(IntEnum):
+    """The kind of an entry in the trailer of a Turn. The entry's source names the node whose board it concerns."""
+
+    PARTS = 1
+    """The payload has two bytes for each attached part: its Bus and its number. It replaces the earlier list."""
+    UART_INPUT = 2
+    """The payload has one byte for the port, followed by the bytes that arrive there."""
+    ANSWER = 3
+    """The payload is the ANSWER to the node's transfer. The source is empty."""
+
+
 class Turn(NamedTuple):
     """The node may move its clock from `now_ms` up to `until_ms`. Adding an offset gives a Unix time.
 
@@ -45,6 +74,7 @@ class Turn(NamedTuple):
     pod_offset_ms: int
     holds_pods: bool
     stops_at: int
+    trailer_bytes: int
 
 
 class Fault(IntEnum):
@@ -56,17 +86,21 @@ class Fault(IntEnum):
 
 
 class Report(NamedTuple):
-    """The node has nothing to do until `due_ms`. The trailer has entries or, with a Fault, the name of the pod."""
+    """The node has nothing to do until `due_ms`. The trailer has entries or, with a Fault, the name of the pod.
+
+    If `transfer_bytes` is not 0, the trailer ends with a TRANSFER of that size, and only `now_ms` is valid besides.
+    """
 
     now_ms: int
     due_ms: int
     has_traffic: bool
     fault: int
+    transfer_bytes: int
     trailer_bytes: int
 
 
 class Entry(NamedTuple):
-    """`kind` is a Kind. `at_ms` is the time of the nodes' clock."""
+    """`kind` is a Kind in a Report, and an Order in a Turn. `at_ms` is the time of the nodes' clock."""
 
     at_ms: int
     kind: int

@@ -70,7 +70,7 @@ class PinHistory:
     def update(self, node_ms: int) -> None:
         """Reads the new lines. `node_ms` is the nodes' clock."""
         self.end_ms = self.timeline.test_ms(node_ms)
-        if not self._file.exists():
+        if not self._has_new_lines():
             return
         with self._file.open("rb") as file:
             file.seek(self._offset)
@@ -79,6 +79,12 @@ class PinHistory:
                     break
                 self._offset += len(line)
                 self._add_line(line.decode())
+
+    def _has_new_lines(self) -> bool:
+        try:
+            return self._file.stat().st_size > self._offset
+        except FileNotFoundError:
+            return False
 
     def _add_line(self, line: str) -> None:
         microseconds, node, number, duty = line.split()

@@ -20,6 +20,7 @@ _FIRST_MS = 1_000_000  # as on a computer that has run for a while
 _PACE_MS = 10
 _LOOK_S = 0.2
 _TURN_S = 600
+_RECEIVE_BYTES = 4096
 _ADVICE = "Time passes only while a pod waits, so let it sleep or return"
 _FAULTS = {
     Fault.BUSY_WAIT: f"pod {{}} is in a busy wait or an endless loop. {_ADVICE}",
@@ -37,15 +38,33 @@ class Listener(Protocol):
         """Returns whether the test must run before the clock moves on."""
 
 
+class Responder(Protocol):
+    """Answers the transfers of the test's parts, and gives the nodes orders (protocol.Order)."""
+
+    @property
+    def due_ms(self) -> int:
+        """The time of the next order, or NEVER."""
+
+    def take_orders(self) -> bytes:
+        """Returns the orders that are due, for all nodes."""
+
+    def first_orders(self) -> bytes:
+        """Returns the orders for a node that has just joined."""
+
+    def answer(self, transfer: bytes) -> bytes:
+        """Returns the order that answers a node's transfer."""
+
+
 @dataclass(slots=True, eq=False)
 class _Node:
-    """It `may_have_input` if another process has sent something since its last turn."""
+    """It `may_have_input` if another process has sent something since its last turn, and gets `orders` in its next."""
 
     link: socket.socket
     pid: int
     due_ms: int = NEVER
     may_have_input: bool = True
     may_exit: bool = False
+    orders: bytes = b""
 
 
 class Conductor(ClockSelector):
@@ -59,6 +78,7 @@ class Conductor(ClockSelector):
         self.is_abandoned = False
         """Set by any thread to end the nodes, even in the middle of a turn."""
         self.listener: Listener | None = None
+        self.responder: Responder | None = None
         self.standstills = 0
         """While there are any, the loop waits for another thread, and the clock stands."""
         self.pace_from_joins: int | None = None
@@ -81,6 +101,10 @@ class Conductor(ClockSelector):
     def expect_exit(self, pid: int) -> None:
         for node in self._nodes:
             node.may_exit |= node.pid == pid
+
+    def wake_loop(self) -> None:
+        """Lets the test run before the clock moves on. Call it during a transfer."""
+        self._has_called_back = True
 
     def close(self) -> None:
         """The nodes exit."""
@@ -110,6 +134,8 @@ class Conductor(ClockSelector):
                 return ready
 
     def _limit_ms(self, timer_ms: int) -> int:
+        if self.responder:
+            timer_ms = min(timer_ms, self.responder.due_ms)
         if self.standstills:
             return self.now_ms
         if self.pace_from_joins is not None:
@@ -118,9 +144,20 @@ class Conductor(ClockSelector):
         return self.now_ms if timer_ms == NEVER and not self._nodes else timer_ms
 
     def _finish_instant(self) -> None:
-        while waiting := [node for node in self._nodes if node.may_have_input or node.due_ms <= self.now_ms]:
+        while waiting := self._waiting_nodes():
             for node in waiting:
                 self._give_turn(node, self.now_ms)
+
+    def _waiting_nodes(self) -> list[_Node]:
+        self._distribute_orders()
+        return [
+            node for node in self._nodes if node.may_have_input or node.orders or node.due_ms <= self.now_ms
+        ]
+
+    def _distribute_orders(self) -> None:
+        if self.responder and (orders := self.responder.take_orders()):
+            for node in self._nodes:
+                node.orders += orders
 
     def _move_toward(self, limit_ms: int) -> None:
         """The node with the earliest timer runs by itself, until it sends or another one is due."""
@@ -149,11 +186,12 @@ class Conductor(ClockSelector):
         link.settimeout(_LOOK_S)
         link.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         try:
-            token, pid = protocol.HELLO.unpack(self._receive(link, protocol.HELLO.size))
+            token, pid = protocol.HELLO.unpack_from(self._receive(link, protocol.HELLO.size))
         except OSError:
             token = pid = -1
         if token == self._token:
-            self._nodes.append(_Node(link, pid))
+            orders = self.responder.first_orders() if self.responder else b""
+            self._nodes.append(_Node(link, pid, orders=orders))
             self.joins += 1
         else:
             link.close()
@@ -163,12 +201,15 @@ class Conductor(ClockSelector):
             node.may_have_input = node is not sender
 
     def _give_turn(self, node: _Node, until_ms: int) -> None:
-        stops_at = self.listener.stops_at if self.listener else 0
-        turn = Turn(self.now_ms, until_ms, self.unix_offset_ms, self.pod_offset_ms, self.holds_pods, stops_at)
         try:
-            node.link.sendall(protocol.TURN.pack(*turn))
-            report = Report(*protocol.REPORT.unpack(self._receive(node.link, protocol.REPORT.size)))
-            trailer = self._receive(node.link, report.trailer_bytes)
+            report, trailer = self._exchange(node, until_ms)
+            while report.transfer_bytes and self.responder:
+                self.now_ms = report.now_ms
+                self._take_entries(trailer[: -report.transfer_bytes])
+                node.orders += self.responder.answer(trailer[-report.transfer_bytes :])
+                self._distribute_orders()
+                until_ms = self.now_ms if self._has_called_back else min(until_ms, self.responder.due_ms)
+                report, trailer = self._exchange(node, until_ms)
         except TimeoutError:
             self._drop(node, f"the clock is stuck: a node has been busy for {_TURN_S // 60} minutes")
             return
@@ -183,7 +224,22 @@ class Conductor(ClockSelector):
             return
         if report.has_traffic:
             self._note_traffic(node)
-        if trailer and self.listener and self.listener.take(trailer):
+        self._take_entries(trailer)
+
+    def _exchange(self, node: _Node, until_ms: int) -> tuple[Report, bytes]:
+        """Sends a Turn with the node's orders. Returns the next Report and its trailer. Raises OSError."""
+        stops_at = self.listener.stops_at if self.listener else 0
+        offsets = self.unix_offset_ms, self.pod_offset_ms
+        turn = Turn(self.now_ms, until_ms, *offsets, self.holds_pods, stops_at, len(node.orders))
+        node.link.sendall(protocol.TURN.pack(*turn) + node.orders)
+        node.orders = b""
+        data = self._receive(node.link, protocol.REPORT.size)
+        report = Report(*protocol.REPORT.unpack_from(data))
+        trailer = data[protocol.REPORT.size :]
+        return report, trailer + self._receive(node.link, report.trailer_bytes - len(trailer))
+
+    def _take_entries(self, entries: bytes) -> None:
+        if entries and self.listener and self.listener.take(entries):
             self._has_called_back = True
 
     def _drop(self, node: _Node, fault: str) -> None:
@@ -195,13 +251,13 @@ class Conductor(ClockSelector):
             self._on_fault(UserError(fault, 1))
 
     def _receive(self, link: socket.socket, size: int) -> bytes:
-        """Raises OSError."""
+        """Returns at least `size` bytes. Any others belong to the same message. Raises OSError."""
         data, looks = b"", 0
         while len(data) < size:
             if self.is_abandoned:
                 raise ConnectionAbortedError
             try:
-                piece = link.recv(size - len(data))
+                piece = link.recv(max(size - len(data), _RECEIVE_BYTES))
             except TimeoutError:
                 looks += 1
                 if looks * _LOOK_S > _TURN_S:

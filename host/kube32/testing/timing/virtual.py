@@ -27,6 +27,7 @@ class VirtualTime(RealTime):
         self._main_loop = asyncio.get_running_loop()
         self._loop = VirtualLoop(self.conductor)
         self._step_limit: asyncio.Timeout | None = None
+        self._interruption: BaseException | None = None
 
     @property
     @override
@@ -84,7 +85,7 @@ class VirtualTime(RealTime):
     @override
     async def step[T](self, work: Awaitable[T]) -> T:
         try:
-            async with asyncio.timeout(0 if self.fault else None) as self._step_limit:
+            async with asyncio.timeout(0 if self.fault or self._interruption else None) as self._step_limit:
                 return await work
         except TimeoutError:
             if self.fault:
@@ -92,12 +93,29 @@ class VirtualTime(RealTime):
             raise
         finally:
             self._step_limit = None
+            self.raise_interruption()
+
+    def interrupt(self, error: BaseException) -> None:
+        """Ends the present step, or else the next one, with an error of the test's own code. The first one counts."""
+        if self._interruption is None:
+            self._interruption = error
+            self._end_step()
+        self.conductor.wake_loop()
+
+    def raise_interruption(self) -> None:
+        """Raises the error of `interrupt`, unless a step has done so."""
+        error, self._interruption = self._interruption, None
+        if error is not None:
+            raise error from error.__cause__
+
+    def _end_step(self) -> None:
+        if self._step_limit and not self._step_limit.expired():
+            self._step_limit.reschedule(self._loop.time())
 
     def _note_fault(self, fault: UserError) -> None:
         if self.fault is None:
             self.fault = UserError(f"at {self.timeline.label(self.test_ms)}, {fault}", 1)
-            if self._step_limit:
-                self._step_limit.reschedule(self._loop.time())
+            self._end_step()
 
     @override
     @asynccontextmanager

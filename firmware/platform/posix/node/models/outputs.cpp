@@ -1,6 +1,8 @@
 // Each takes as long as its signal does.
 #include "outputs.hpp"
 
+#include "forwarded_parts.hpp"
+
 #include "kube32/formats/crc32.hpp"
 #include "kube32/formats/sha256.hpp"
 #include "kube32/platform/files.hpp"
@@ -201,6 +203,18 @@ void AudioModel::describe(JsonText &state) const {
 
 // --- UART
 
+SerialModel::SerialModel(Wires &wires) : wires_(wires) {
+    if (forwarding != nullptr) {
+        forwarding->receive_on_uart = [this](uint32_t port, std::string_view data) { receive(port, data); };
+    }
+}
+
+SerialModel::~SerialModel() {
+    if (forwarding != nullptr) {
+        forwarding->receive_on_uart = nullptr;
+    }
+}
+
 void SerialModel::route(const BusSettings &settings, const char *peripheral) {
     for (const int8_t pin : {settings.pins[0], settings.pins[1], settings.direction}) {
         if (pin >= 0) {
@@ -239,7 +253,13 @@ int32_t SerialModel::write(uint32_t port, Bytes data) {
                                  uart_fifo_bytes, data.size());
     state.sent += as_text(data.first(count));
     state.sent.erase(0, state.sent.size() - std::min<size_t>(state.sent.size(), uart_buffer_bytes));
-    if (count != 0 && peers.contains(port)) {
+    const bool is_new_write = std::exchange(state.unsent, data.size() - count) != data.size();
+    if (is_forwarded(Forwarding::Bus::uart, port)) {
+        if (is_new_write) { // the part sees it whole, as in the simulator
+            const uint64_t wire_ms = uint64_t(bits) * data.size() * 1000 / state.settings.speed;
+            forwarding->transfer(Forwarding::Bus::uart, port, uint32_t(wire_ms), data, {});
+        }
+    } else if (count != 0 && peers.contains(port)) {
         receive(port, peers.at(port).reply_on_uart(state.sent));
     }
     return int32_t(count);

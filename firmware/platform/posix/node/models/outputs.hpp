@@ -75,7 +75,8 @@ class AudioModel final : public SampleOut {
 // A terminal on each UART.
 class SerialModel final : public Serial {
   public:
-    explicit SerialModel(Wires &wires) : wires_(wires) {}
+    explicit SerialModel(Wires &wires);
+    ~SerialModel();
     void describe(JsonText &state) const;
     // False if the port is not open.
     bool receive(uint32_t port, std::string_view data);
@@ -101,6 +102,7 @@ class SerialModel final : public Serial {
         uint64_t drained_ns = 0;
         std::string sent{}, received{};
         bool has_dropped = false;
+        size_t unsent = 0; // the bytes of the present write that the FIFO has not taken yet
     };
     Wires &wires_;
     std::map<uint32_t, Port> ports_;

@@ -29,6 +29,9 @@ class Peer {
         return peer;
     }
 
+    // The last write still counts for the new replies.
+    void replace_replies(const Peer &other) { replies_ = other.replies_; }
+
     const auto &replies() const { return replies_; }
     bool is_empty() const { return replies_.empty(); }
 

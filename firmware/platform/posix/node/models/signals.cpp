@@ -1,11 +1,15 @@
 // An SPI transfer takes no time here, because the node's thread would have to spin for it.
 #include "signals.hpp"
 
+#include "forwarded_parts.hpp"
+
 #include "kube32/base/words.hpp"
 #include "kube32/formats/crc32.hpp"
 #include "kube32/formats/sha256.hpp"
 #include "kube32/generated/messages_hardware.hpp"
 #include "kube32/platform/heap.hpp"
+
+#include <bit>
 
 namespace kube32::hardware::models {
 
@@ -168,7 +172,31 @@ uint32_t SignalsModel::begin(const SpiBus &bus) {
         wires_.warn("SPI: the clock was not at its idle level");
     }
     wires_.attach(bus.sck, "SPI");
+    for (Bits rest = selected(bus); rest != 0; rest &= rest - 1) {
+        if (is_forwarded(Forwarding::Bus::spi, uint32_t(std::countr_zero(rest)))) {
+            return UINT32_MAX; // at a low rate, short turns would split the chunks that the part sees
+        }
+    }
     return bus.hz;
+}
+
+Bits SignalsModel::selected(const SpiBus &bus) const {
+    Bits found = 0;
+    for (Bits rest = neighbors_[uint8_t(bus.sck)]; rest != 0; rest &= rest - 1) {
+        const auto pin = uint32_t(std::countr_zero(rest));
+        found |= wires_.pins[pin].mode == PinMode::output && !wires_.pins[pin].latch ? bit(pin) : 0;
+    }
+    return found;
+}
+
+void SignalsModel::forward(uint32_t chip_select, Bytes sent, MutableBytes received) {
+    const uint32_t selection = wires_.pins[chip_select].selections;
+    const bool is_newly_selected = std::exchange(forwarded_selections_[chip_select], selection) != selection;
+    std::vector<uint8_t> reply(sent.size(), 0xFF);
+    forwarding->transfer(Forwarding::Bus::spi, chip_select, is_newly_selected ? 1 : 0, sent, reply);
+    for (size_t i = 0; i < reply.size(); i++) {
+        received[i] &= reply[i];
+    }
 }
 
 void SignalsModel::exchange(const SpiBus &bus, Chunk &chunk, size_t bytes, bool reads) {
@@ -183,11 +211,17 @@ void SignalsModel::exchange(const SpiBus &bus, Chunk &chunk, size_t bytes, bool 
     seen.sent += sent;
     seen.sent.erase(0, seen.sent.size() - std::min<size_t>(seen.sent.size(), uart_buffer_bytes));
     std::ranges::fill(data, reads ? 0xFF : 0);
-    for (auto &[pin, part] : parts_) {
-        const Wires::Pin &select = wires_.pins[pin];
-        if (!contains(neighbors_[uint8_t(bus.sck)], pin) || select.mode != PinMode::output || select.latch) {
+    for (Bits rest = selected(bus); rest != 0; rest &= rest - 1) {
+        const auto pin = uint32_t(std::countr_zero(rest));
+        if (is_forwarded(Forwarding::Bus::spi, pin)) {
+            forward(pin, as_bytes(sent), data);
             continue;
         }
+        if (!parts_.contains(pin)) {
+            continue;
+        }
+        Part &part = parts_.at(pin);
+        const Wires::Pin &select = wires_.pins[pin];
         if (std::exchange(part.selection, select.selections) != select.selections) {
             part.heard.clear();
         }

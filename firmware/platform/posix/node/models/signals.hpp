@@ -43,6 +43,9 @@ class SignalsModel final : public SpiPort, public StripOut {
         uint32_t flags = 0;
         bool is_stale = false; // it has the length that an earlier pod gave it
     };
+    // The chip selects that are low, among the outputs of the pod that has this bus.
+    Bits selected(const SpiBus &bus) const;
+    void forward(uint32_t chip_select, Bytes sent, MutableBytes received);
     bool put_part(uint32_t pin, std::string_view body);
     bool put_signal(uint32_t pin, std::string_view body);
     bool put_encoder(uint32_t pin, std::string_view body);
@@ -58,6 +61,7 @@ class SignalsModel final : public SpiPort, public StripOut {
     std::map<uint32_t, Part> parts_;          // by chip select
     std::map<uint32_t, Traffic> traffic_;     // by clock pin
     std::map<uint32_t, Strip> strips_;
+    std::array<uint32_t, pin_count> forwarded_selections_{}; // of each chip select, at its last transfer
     DriverMemory transmitter_ = driver_memory();
 };
 

@@ -1,6 +1,8 @@
 // The user's inputs, the I2C controllers, and the task for slow calls.
 #include "simulated_board.hpp"
 
+#include "forwarded_parts.hpp"
+
 #include "kube32/generated/messages_hardware.hpp"
 #include "kube32/generated/tasks.hpp"
 #include "kube32/platform/heap.hpp"
@@ -130,9 +132,10 @@ Error SimulatedBoard::input(std::string_view path, std::string_view body) {
             return Error::of(ErrorKind::argument, text::hardware::bad_input, path,
                              "lines of REQUEST:REPLY in lower-case hex");
         }
-        peers.erase(number);
-        if (!peer->is_empty()) {
-            peers.emplace(number, *peer);
+        if (peer->is_empty()) {
+            peers.erase(number);
+        } else {
+            peers[number].replace_replies(*peer);
         }
         return {};
     }
@@ -203,6 +206,15 @@ int32_t SimulatedBoard::transfer_inside(uint8_t address, Bytes out, MutableBytes
     return 0;
 }
 
+int32_t SimulatedBoard::transfer_outside(uint8_t address, Bytes out, MutableBytes in) {
+    if (!is_forwarded(Forwarding::Bus::i2c, address)) {
+        return parts.transfer(address, out, in);
+    }
+    const auto answer = forwarding->transfer(Forwarding::Bus::i2c, address, uint32_t(in.size()), out, in);
+    blocked_us_ += uint64_t(answer.delay_ms) * 1000;
+    return answer.error;
+}
+
 int32_t SimulatedBoard::transfer(uint32_t bus, uint8_t address, Bytes out, MutableBytes in) {
     if (!is_in_job_ || !buses_.contains(bus)) {
         wires.warn("I2C: a transfer blocks the event loop, or its bus is closed");
@@ -211,7 +223,7 @@ int32_t SimulatedBoard::transfer(uint32_t bus, uint8_t address, Bytes out, Mutab
     const BusSettings &settings = buses_.at(bus).first;
     const bool is_inside =
         settings.pins == std::array{wires.layout.internal_i2c.sda, wires.layout.internal_i2c.scl};
-    const int32_t result = is_inside ? transfer_inside(address, out, in) : parts.transfer(address, out, in);
+    const int32_t result = is_inside ? transfer_inside(address, out, in) : transfer_outside(address, out, in);
     const uint64_t bytes = out.size() + in.size();
     blocked_us_ += result != abi::K32_ERR_TIMEOUT
                        ? (1 + bytes) * 9 * 1000000 / settings.speed

@@ -55,6 +55,7 @@ class SimulatedBoard final : public Simulation, I2cBus, SlowCalls {
     void close(uint32_t bus) override;
     int32_t transfer(uint32_t bus, uint8_t address, Bytes out, MutableBytes in) override;
     int32_t transfer_inside(uint8_t address, Bytes out, MutableBytes in);
+    int32_t transfer_outside(uint8_t address, Bytes out, MutableBytes in);
 
     // A job runs at once, and is reported as finished after the time for which it would have blocked.
     void start(SlowJob &job) override;
