@@ -47,7 +47,7 @@ class Taken(NamedTuple):
 class Session:
     """`physical` is the test's board on a cable, if it has one. `board_note` is added to a failed deployment.
 
-    Its methods report a failure in their results, and raise no error.
+    Its methods report a failure in their results. They raise only the errors of the test's own Python parts.
     """
 
     plan: Plan
@@ -91,6 +91,7 @@ class Session:
     async def finish(self) -> list[Result]:
         """Judges the incidents that no step has expected, and the entries of `never`."""
         await asyncio.sleep(_LAST_INPUT_S)
+        self.rig.time.raise_interruption()
         self.rig.verdicts.look_ahead(Later())
         subject = "exceptions and restarts"
         result = self.reporter.new(self.side, subject)

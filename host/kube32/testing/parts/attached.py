@@ -7,13 +7,15 @@ from functools import partial
 from typing import NamedTuple
 
 from kube32.console.errors import UserError
+from kube32.contract import ABI
 from kube32.contract.hardware import HARDWARE_LIMITS
-from kube32.hardware.errors import NODEV, TIMEOUT
 from kube32.system.virtual_time.protocol import ANSWER, NEVER, TRANSFER, Entry, Order
 from kube32.testing.history.record import Record
 from kube32.testing.parts.base import I2cPart, Nack, Part, SpiPart, UartPart
 from kube32.testing.parts.recorder import Recorder
 from kube32.testing.timing.virtual import VirtualTime
+
+_NODEV, _TIMEOUT = ABI.errors["K32_ERR_NODEV"], ABI.errors["K32_ERR_TIMEOUT"]
 
 
 class _Answer(NamedTuple):
@@ -105,7 +107,8 @@ class AttachedParts:
             )
         except BaseException as failure:  # pytest.fail and pytest.skip raise no Exception
             self._time.interrupt(failure)
-            error, delay_ms, read = _Answer(TIMEOUT)  # the pod must wait, so that it cannot retry without end
+            # A timeout makes the pod wait, so that it cannot retry without end at this instant.
+            error, delay_ms, read = _Answer(_TIMEOUT)
         return Entry(0, Order.ANSWER, "", ANSWER.pack(error, delay_ms) + read).packed()
 
     # --- the buses ---
@@ -169,10 +172,10 @@ def _on_i2c(part: I2cPart, written: bytes, count: int) -> _Answer:
         else:
             read = _checked(part, part.transfer(written, count), count)
     except Nack:
-        error = NODEV
+        error = _NODEV
     delay_ms = _take_delay(part)
     if delay_ms > (HARDWARE_LIMITS.i2c_probe_timeout_ms if is_probe else HARDWARE_LIMITS.i2c_timeout_ms):
-        return _Answer(TIMEOUT)
+        return _Answer(_TIMEOUT)
     return _Answer(error, delay_ms, read)
 
 

@@ -21,6 +21,7 @@ from kube32.testing.incidents import Later
 from kube32.testing.monitor import Monitor
 from kube32.testing.never import Never
 from kube32.testing.offline import Bypass
+from kube32.testing.parts.attached import AttachedParts
 from kube32.testing.rig import screen
 from kube32.testing.rig.context import STARTS_S, Context
 from kube32.testing.rig.devices import Devices
@@ -32,6 +33,7 @@ from kube32.testing.rig.verdicts import Verdicts
 from kube32.testing.rig.virtual import VirtualSteps
 from kube32.testing.rig.workload import Workload, python_devices
 from kube32.testing.socket_peers import SocketPeers
+from kube32.testing.timing.virtual import VirtualTime
 
 
 @dataclass
@@ -108,6 +110,9 @@ class Rig:
             self.virtual = VirtualSteps(
                 test, self.pulses, self.devices, self.rules.values(), self.output.name
             )
+        self.parts = None
+        if isinstance(self.time, VirtualTime):
+            self.parts = AttachedParts(self.time, record, self.node)
         self.matched_calls: set[int] = set()
         """The numbers of the mocks' calls that have satisfied a wait."""
         self.has_deployed = False
@@ -138,6 +143,8 @@ class Rig:
     async def close(self) -> None:
         """Ends the streams, the sockets, and the connection to the kubelet if the control plane is still stopped."""
         self.models.close()
+        if self.parts:
+            self.parts.close()
         self.peers.close()
         self.clients.close()
         await self.inputs.close()

@@ -8,15 +8,14 @@ from kube32.testing import script
 from kube32.testing.rig.board_input import Input
 from kube32.testing.steps.on_board import put
 
-SCRIPT_BYTES = 4096
-
 
 def read(given: dict[str, yaml.Node], bus: str, number: int) -> tuple[str, Input]:
     """Returns the end of the step's summary, and its input. An empty mapping disconnects the part."""
     replies = script.read_replies(given, HARDWARE_LIMITS.uart_buffer_bytes if bus == "uart" else 0)
-    body = "\n".join(f"{request.hex()}:{reply.hex()}" for request, reply in replies.items()).encode()
-    if len(body) > SCRIPT_BYTES:
+    body = script.encode_replies(replies)
+    if len(body) > script.REPLIES_BYTES:
         raise error_at(
-            given["replies"], f"the requests and replies can have about {SCRIPT_BYTES // 2} bytes together"
+            given["replies"],
+            f"the requests and replies can have about {script.REPLIES_BYTES // 2} bytes together",
         )
     return f"with {len(replies)} replies", put(f"{bus}-peers", number, body, is_wiring=True)

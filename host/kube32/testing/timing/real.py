@@ -57,6 +57,9 @@ class RealTime:
         """Raises UserError if the clock cannot continue."""
         return await work
 
+    def raise_interruption(self) -> None:
+        """Raises the error of a Python part that has failed outside a step. Only virtual time has such parts."""
+
     @asynccontextmanager
     async def starting(self, outage_ms: int = 0) -> AsyncIterator[None]:
         """Entered while the nodes stop and start. No container starts meanwhile, so none sees an input's default."""

@@ -102,8 +102,8 @@ class VirtualTime(RealTime):
             self._end_step()
         self.conductor.wake_loop()
 
+    @override
     def raise_interruption(self) -> None:
-        """Raises the error of `interrupt`, unless a step has done so."""
         error, self._interruption = self._interruption, None
         if error is not None:
             raise error from error.__cause__
