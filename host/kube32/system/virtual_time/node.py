@@ -106,7 +106,7 @@ class NodeClock(ClockSelector):
         trailer = self._entries + transfer
         self._transmit(Report(self.now_ms, 0, False, 0, len(transfer), len(trailer)), trailer)
         self._entries.clear()
-        answer = self._receive_turn()
+        answer = self.threads.wait_for_test(self._receive_turn)
         error, delay_ms = protocol.ANSWER.unpack_from(answer)
         return error, delay_ms, answer[protocol.ANSWER.size :]
 

@@ -69,6 +69,10 @@ class Threads:
         self._turn_over.acquire()
         self._reads = 0
         self._turns = self._turns_at_ms = 0
+        self._test_wait = 0
+        """Numbers the present wait for the test, or is 0."""
+        self._idle_cpu_s = 0.0
+        """The CPU time that timer threads have used during long waits for the test."""
 
     # --- for any thread that has the turn ---
 
@@ -92,6 +96,17 @@ class Threads:
         if thread.wait:
             thread.wait = 0
             self._runnable.append(thread)
+
+    def wait_for_test[T](self, receive: Callable[[], T]) -> T:
+        """Keeps the turn while `receive` blocks. The test may stand at a breakpoint, which is no fault of the pod."""
+        self._test_wait = next(self._waits)
+        try:
+            return receive()
+        finally:
+            self._test_wait = 0
+
+    def _cpu_s(self) -> float:
+        return time.process_time() - self._idle_cpu_s
 
     # --- for a pod's thread ---
 
@@ -117,8 +132,8 @@ class Threads:
         thread.busy_ms = max(0, thread.busy_ms - (now_ms - thread.busy_until_ms)) + 1
         thread.busy_until_ms = now_ms + 1
         if thread.busy_ms == 1:
-            thread.busy_since_cpu_s = time.process_time()
-        used_ms = 1000 * (time.process_time() - thread.busy_since_cpu_s)
+            thread.busy_since_cpu_s = self._cpu_s()
+        used_ms = 1000 * (self._cpu_s() - thread.busy_since_cpu_s)
         if thread.busy_ms > self._rules.busy_wait_ms or used_ms > self._rules.stuck_cpu_ms:
             self._fail(Fault.BUSY_WAIT, thread.pod)
         self.park(1)
@@ -160,10 +175,14 @@ class Threads:
             return due_ms
         self._give_turn()
         watched, begun_s = None, 0.0
+        test_wait, looked_s = 0, 0.0
         while not self._turn_over.acquire(timeout=_LOOK_S):
+            if test_wait and test_wait == self._test_wait:
+                self._idle_cpu_s += time.process_time() - looked_s
+            test_wait, looked_s = self._test_wait, time.process_time()
             if watched != (turn := (self._turns_at_ms, self._turns)):
-                watched, begun_s = turn, time.process_time()
-            elif self._running.pod and time.process_time() - begun_s > self._rules.stuck_cpu_ms / 1000:
+                watched, begun_s = turn, self._cpu_s()
+            elif self._running.pod and self._cpu_s() - begun_s > self._rules.stuck_cpu_ms / 1000:
                 self._fail(Fault.COMPUTING, self._running.pod)
         return self._wake_sleepers()
 

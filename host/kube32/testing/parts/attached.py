@@ -82,10 +82,9 @@ class AttachedParts:
 
     @property
     def due_ms(self) -> int:
-        node_ms = self._time.node_ms
-        if not self._arrivals or self._time.timeline.is_paused(node_ms):
+        if not self._arrivals or self._time.timeline.is_paused(self._time.node_ms):
             return NEVER
-        return node_ms + max(0, self._arrivals[0].test_ms - self._time.test_ms)
+        return self._time.node_ms + max(0, self._arrivals[0].test_ms - self._time.test_ms)
 
     def take_orders(self) -> bytes:
         orders = self.first_orders() if self._has_changed else b""
