@@ -47,6 +47,8 @@ TOOLS = {
     "testing": f"deploy operations project {_LANGUAGES} client conformance",
     "check": f"testing deploy operations project {_LANGUAGES} api",
     "cli": f"check testing deploy operations project {_LANGUAGES} backup bridge client conformance ui",
+    "pytest": "cli testing operations project conformance",
+    "pytest_plugin": "pytest",
 }
 MAY_IMPORT = {name: set(SHARED[:at]) for at, name in enumerate(SHARED)} | {
     name: {*SHARED, *others.split()} for name, others in (CLUSTER | TOOLS).items()

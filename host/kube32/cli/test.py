@@ -12,6 +12,7 @@ from kube32.cli.port_options import PortOptions, port_options
 from kube32.cli.reported_runs import until_signal, write_report
 from kube32.console.errors import UserError
 from kube32.console.shared_help import board_help
+from kube32.formats.duration import duration_ms
 from kube32.formats.user_files import read_once
 
 
@@ -44,6 +45,17 @@ from kube32.formats.user_files import read_once
     is_flag=True,
     help="Compile the program with run-time checks for undefined behavior and array bounds.",
 )
+@click.option(
+    "--faults",
+    is_flag=True,
+    help="Then repeat each test with one fault at each moment that matters, and report each output that a fault "
+    "turns on, or that stays off afterwards. With --board or --control-plane, this runs on the firmware.",
+)
+@click.option(
+    "--budget",
+    metavar="DURATION",
+    help="With --faults: start no further trial after this time, such as 2m, and list what is left out.",
+)
 @click.option("--junit", type=PATH, metavar="FILE", help="Write a JUnit XML report.")
 @click.option(
     "--timeout",
@@ -64,6 +76,8 @@ def run_test(
     no_simulator: bool = False,
     profile: bool = False,
     sanitize: bool = False,
+    faults: bool = False,
+    budget: str | None = None,
     **cable: Any,
 ) -> None:
     """Build a project and run its tests, each in a temporary cluster.
@@ -78,7 +92,8 @@ def run_test(
     from kube32.conformance.runner import Result
     from kube32.testing import reporting, suite
     from kube32.testing.costs import Costs
-    from kube32.testing.preparing import Choices, prepare
+    from kube32.testing.preparing import Choices
+    from kube32.testing.whole_suite import prepare
 
     results: list[Result] = []
     costs = Costs(is_profile=profile)
@@ -97,8 +112,13 @@ def run_test(
             raise UserError("--no-simulator needs --board or --control-plane")
         if no_simulator and profile:
             raise UserError("--profile counts on the simulator: omit --no-simulator")
+        if faults and cabling:
+            raise UserError("--faults needs virtual time, which a board lacks: omit --port")
+        budget_s = _budget_s(budget, faults)
         choices = Choices(board, control_plane, timeout, no_simulator, sanitize, cabling)
-        work = prepare(suite.find(paths or [Path()], junit), choices, results, target.findings, costs)
+        work = prepare(
+            suite.find(paths or [Path()], junit), choices, results, target.findings, costs, budget_s
+        )
         return asyncio.run(until_signal(work))
 
     error = "the run was interrupted"
@@ -119,3 +139,14 @@ def run_test(
         print(costs.profile(), end="\n\n")
     print(reporting.summary(results))
     raise SystemExit(int(any(result.problems for result in results)))
+
+
+def _budget_s(budget: str | None, faults: bool) -> float | None:
+    """Returns 0 for a sweep without a limit, and None without a sweep. Raises UserError."""
+    if budget is None:
+        return 0 if faults else None
+    if not faults:
+        raise UserError("--budget needs --faults")
+    if not (budget_ms := duration_ms(budget)):
+        raise UserError(f'--budget "{budget}": give a duration, such as 90s or 5m')
+    return budget_ms / 1000

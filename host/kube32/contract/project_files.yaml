@@ -69,6 +69,11 @@ test:
       doc: The folders of other projects, each of which runs on a board of its own.
       type: array
       items: {type: [string, object], required: [folder], fields: {folder: {type: string}, hardware: {type: string}}}
+    faults:
+      doc: What the sweep of faults must know about the outputs.
+      fields:
+        ignore: {<<: *texts, doc: "The outputs and GPIOs that it does not judge, such as a blinking LED."}
+        active-low: {type: [integer, array], items: *pin, doc: The program's GPIOs on which low means on.}
     setup: {type: array, items: {$ref: "#/definitions/step"}, doc: The steps that run before the project is deployed.}
     steps: {type: array, items: {$ref: "#/definitions/step"}, doc: The steps that run once the project does.}
     never:

@@ -1,5 +1,6 @@
 """Reads and validates test.yaml (docs/reference/testing.md)."""
 
+import os
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -7,7 +8,7 @@ from pathlib import Path
 import yaml
 
 from kube32.console.errors import UserError, about_file
-from kube32.console.findings import FIRST_ERROR, Errors
+from kube32.console.findings import FIRST_ERROR, Errors, Place
 from kube32.formats.text_files import TextError
 from kube32.formats.user_files import file_at
 from kube32.formats.yaml_io import fields
@@ -15,9 +16,10 @@ from kube32.formats.yaml_io.nodes import error_at
 from kube32.project import secrets as project_secrets
 from kube32.project.files import DEVICES, MANIFEST, RULES
 from kube32.project.source import Project
+from kube32.testing import fault_settings, never, step, written
 from kube32.testing import neighbors as testing_neighbors
-from kube32.testing import never, step, written
 from kube32.testing.action import Action
+from kube32.testing.fault_settings import FaultSettings
 from kube32.testing.never import Never
 from kube32.testing.step import Step
 from kube32.testing.steps.control_plane import ControlPlane
@@ -26,6 +28,8 @@ from kube32.testing.steps.migrate import Migrate
 FILE = "test.yaml"
 FOLDER = "tests"
 """The folder of a project's further test files."""
+FINDINGS = Path("build", "test", "faults")
+"""The folder of the test files that the sweep of faults writes."""
 FILE_BYTES = 1 << 20
 FAIL, CALL = "fail", "call"
 FIELDS = (
@@ -39,6 +43,7 @@ FIELDS = (
     "secrets",
     "unmocked",
     "projects",
+    "faults",
 )
 
 
@@ -61,6 +66,7 @@ class Plan:
     """FAIL or CALL, for a call of a host without a mock."""
     neighbors: tuple[testing_neighbors.Neighbor, ...] = ()
     never: tuple[Never, ...] = ()
+    faults: FaultSettings = field(default_factory=FaultSettings)
     is_open: bool = False
     """Whether further steps will follow that are not known yet, as in pytest."""
     is_virtual: bool = False
@@ -94,6 +100,8 @@ class Plan:
 def project_of(file: Path) -> Path:
     """Returns the folder of a test file's project, to which the paths in that file are relative."""
     folder = file.parent
+    if folder.resolve().parts[-len(FINDINGS.parts) :] == FINDINGS.parts:
+        return Path(os.path.normpath(folder.joinpath(*[".."] * len(FINDINGS.parts))))
     if folder.resolve().name != FOLDER or any(
         (folder / name).exists() for name in (DEVICES, RULES, MANIFEST)
     ):
@@ -114,24 +122,31 @@ def read(file: Path, errors: Errors = FIRST_ERROR) -> Plan:
     text = file_at(file).read_yaml(FILE_BYTES)
     if (root := fields.only(fields.documents(text, file))) is None:
         raise TextError("the file is empty; it needs a list named steps", 1, file)
-    return _plan(root, text, file, errors)
-
-
-def _plan(root: yaml.Node, text: str, file: Path, errors: Errors) -> Plan:
     given = fields.mapping(root, file.name, FIELDS, errors=errors)
     if "steps" not in given:
         raise error_at(root, 'the field "steps" is missing')
+    return _plan(given, text, file, project_of(file), errors)
+
+
+def without_steps(data: dict[str, written.Data], place: Place, folder: Path) -> Plan:
+    """Reads the other fields of a test from Python's data. `folder` is the project's. Raises UserError."""
+    given = fields.mapping(written.node_of(data, place), "the test", FIELDS)
+    return _plan(given, "", place.file or folder, folder, FIRST_ERROR)
+
+
+def _plan(given: dict[str, yaml.Node], text: str, file: Path, folder: Path, errors: Errors) -> Plan:
     plan = Plan(
         fields.text(given["hardware"], "hardware") if "hardware" in given else "",
         fields.number(given["timeout"], "timeout", 0.1, 3600) if "timeout" in given else 30,
-        _steps(given["setup"], "setup", file, errors) if "setup" in given else [],
-        _steps(given["steps"], "steps", file, errors),
+        _steps(given["setup"], "setup", file, folder, errors) if "setup" in given else [],
+        _steps(given["steps"], "steps", file, folder, errors) if "steps" in given else [],
         fields.flag(given.get("strict"), "strict", True),
         fields.flag(given.get("worker"), "worker", False),
         _own_secrets(given["secrets"], text) if "secrets" in given else {},
         fields.choice(given["unmocked"], "unmocked", (FAIL, CALL)) if "unmocked" in given else FAIL,
-        testing_neighbors.read(given["projects"], file, project_of(file)) if "projects" in given else (),
+        testing_neighbors.read(given["projects"], file, folder) if "projects" in given else (),
         never.read(given["never"], file, errors) if "never" in given else (),
+        fault_settings.read(given["faults"]) if "faults" in given else FaultSettings(),
         settings={name: written.data_of(given[name]) for name in given.keys() - {"setup", "steps", "never"}},
     )
     if plan.has_virtual_time and plan.unmocked == CALL:
@@ -154,11 +169,10 @@ def _own_secrets(node: yaml.Node, text: str) -> dict[str, str] | None:
     return project_secrets.values_of(node.value, text)
 
 
-def _steps(node: yaml.Node, section: str, file: Path, errors: Errors) -> list[Step]:
+def _steps(node: yaml.Node, section: str, file: Path, folder: Path, errors: Errors) -> list[Step]:
     if not isinstance(node, yaml.SequenceNode) or not node.value:
         raise error_at(node, f'{section} must be a non-empty list: start each step with "- "')
     steps = []
-    folder = project_of(file)
     for item in node.value:
         with errors.tolerated():
             steps.append(step.read(item, file, folder))

@@ -1,6 +1,7 @@
 """Reads a project's tests, chooses their boards, and builds their programs."""
 
-from collections.abc import Awaitable, Sequence
+import contextvars
+from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
@@ -24,22 +25,26 @@ from kube32.testing.suite import TestFile
 class Choices:
     """The options of `kube32-cli test`. At most one of the two boards is given."""
 
-    board: str
-    control_plane: str
-    timeout_s: float | None
-    no_simulator: bool
-    sanitize: bool
-    cabling: Cabling | None
+    board: str = ""
+    control_plane: str = ""
+    timeout_s: float | None = None
+    no_simulator: bool = False
+    sanitize: bool = False
+    cabling: Cabling | None = None
 
 
 def prepare(
-    tests: Sequence[TestFile], choices: Choices, results: list[Result], findings: Findings, costs: Costs
-) -> Awaitable[None]:
-    """Returns the run of a project's tests, which adds to `results` and `findings`.
+    tests: Sequence[TestFile],
+    plans: Sequence[plan.Plan],
+    choices: Choices,
+    results: list[Result],
+    findings: Findings,
+    costs: Costs,
+) -> list[run.Run]:
+    """Returns the runs of a project's tests, which add to `results` and `findings`.
 
-    It reads all files first, so a mistake in any of them raises UserError before a test runs.
+    It checks all plans first, so a mistake in any of them raises UserError before a test runs.
     """
-    plans = [plan.read(test.path) for test in tests]
     chosen = choices.board or choices.control_plane
     if chosen:
         _hardware_of(chosen, _option_of(choices))  # fails before the build
@@ -48,24 +53,42 @@ def prepare(
     default = default_board(tests[0].project) if needs_default else ""
     runs = []
     for test, written in zip(tests, plans, strict=True):
-        _remove_earlier_results(test)
         steps = _completed(written, default, choices.timeout_s)
         note = f"the test's board is a {default}; to choose another, set hardware in {test.name}"
         reporter = Reporter(test, [*steps.setup, *steps.steps], results)
         has_default = bool(default) and not written.hardware
-        runs.append(
-            run.Run(steps, test, lines, reporter, note * has_default, findings, choices.no_simulator, costs)
-        )
+        runs.append(run.Run(steps, test, lines, reporter, note * has_default, findings, costs=costs))
     for each in runs:
         each.check()
-    return _run_all(runs, choices)
+    return runs
 
 
-async def _run_all(runs: Sequence[run.Run], choices: Choices) -> None:
-    for each in runs:
-        board = choices.board or choices.control_plane or (each.plan.hardware if choices.cabling else "")
-        hardware = _hardware_of(board, _option_of(choices)) if board else each.plan.hardware
-        await each.everywhere(board, hardware, bool(choices.control_plane), choices.cabling)
+def silent_run(folder: Path, written: plan.Plan) -> run.Run:
+    """Returns a run that prints and saves nothing, for a project that is already built. Raises UserError."""
+    test = TestFile(folder / plan.FILE)
+    reporter = Reporter(test, (), [], is_silent=True)
+    return run.Run(_completed(written, "", None), test, SourceLines(), reporter, saves_files=False)
+
+
+async def run_one(each: run.Run, choices: Choices) -> None:
+    """Raises UserError."""
+    board = choices.board or choices.control_plane or (each.plan.hardware if choices.cabling else "")
+    hardware = _hardware_of(board, _option_of(choices)) if board else each.plan.hardware
+    each.no_simulator = choices.no_simulator
+    await each.everywhere(board, hardware, bool(choices.control_plane), choices.cabling)
+
+
+def on_firmware(written: plan.Plan) -> Choices:
+    """Returns the choices that run a test only on the firmware of its board. Raises UserError if there is none."""
+    _hardware_of(written.hardware, "hardware")
+    if written.is_worker:
+        return Choices(board=written.hardware, no_simulator=True)
+    return Choices(control_plane=written.hardware, no_simulator=True)
+
+
+def build_normally(folder: Path, written: plan.Plan) -> None:
+    """Builds the modules that another process deploys, which knows of no special build. Raises UserError."""
+    contextvars.Context().run(_build, folder, [written], sanitize=False)
 
 
 def _build(folder: Path, plans: Sequence[plan.Plan], *, sanitize: bool) -> SourceLines:
@@ -93,9 +116,10 @@ def _completed(written: plan.Plan, default: str, timeout_s: float | None) -> pla
     return replace(written, hardware=hardware, timeout_s=timeout_s or written.timeout_s, neighbors=neighbors)
 
 
-def _remove_earlier_results(test: TestFile) -> None:
+def remove_earlier_results(test: TestFile, sides: Sequence[str] = (*run.SIDES, PHYSICAL)) -> None:
+    """Raises UserError."""
     try:
-        for side in (*run.SIDES, PHYSICAL):
+        for side in sides:
             test.files_of(side).remove()
             for screenshot in (test.output / side).glob("*.png"):
                 screenshot.unlink(missing_ok=True)

@@ -20,7 +20,7 @@ class Reporter:
     ) -> None:
         self.test = test
         self._is_silent = is_silent
-        self._results = results
+        self.results = results
         self.failed_sides: set[str] = set()
         self._names: dict[int, str] = {}
         counts: Counter[str] = Counter()
@@ -43,10 +43,10 @@ class Reporter:
         return Result(f"{side}/{subject}" if self.test.is_main else f"{side}/{self.test.name} {subject}")
 
     def add_silently(self, result: Result) -> None:
-        self._results.append(result)
+        self.results.append(result)
 
-    def add(self, result: Result, subject: Step | str) -> None:
-        self._results.append(result)
+    def add(self, result: Result, subject: Step | str, *, is_whole_title: bool = False) -> None:
+        self.results.append(result)
         side = result.name.partition("/")[0]
         if result.problems:
             self.failed_sides.add(side)
@@ -55,7 +55,8 @@ class Reporter:
         passed = "warn" if result.warnings else "ok"
         verdict = "FAILED" if result.problems else "skip" if result.skipped else passed
         messages = (*result.problems, *(f"warning: {warning}" for warning in result.warnings))
-        lines = [f"{side:10} {verdict:6} {self.title_of(subject)}{result.skipped and f': {result.skipped}'}"]
+        title = subject if is_whole_title else self.title_of(subject)
+        lines = [f"{side:10} {verdict:6} {title}{result.skipped and f': {result.skipped}'}"]
         lines += [textwrap.indent(message, "    ") for message in messages]
         # One write keeps the lines together, because each side may have a thread.
         print("".join(f"{line}\n" for line in lines), end="", flush=True)

@@ -16,6 +16,7 @@ from kube32.operations.nodes.joining import invite
 from kube32.operations.source_lines import SourceLines
 from kube32.project.wanted import Wanted
 from kube32.testing import outside, screenshots
+from kube32.testing.action import Facts
 from kube32.testing.cabled.board_test import BoardTest
 from kube32.testing.cabled.cable import Cabling
 from kube32.testing.cluster import NAME, WORKER, TemporaryCluster
@@ -67,6 +68,8 @@ class Run:
     sessions: dict[str, Session] = field(default_factory=dict)
     """Those that have begun, by their side."""
     subject: Subject | None = None
+    facts: Facts | None = None
+    """`check` sets these two."""
     _projects: list[Wanted] = field(default_factory=list)
     _pins: list[str] = field(default_factory=list)
     """The options that give a simulated node the project's board."""
@@ -77,7 +80,7 @@ class Run:
         """Reads the projects. Raises UserError if they are faulty, or if a step cannot apply to them."""
         self._projects = read(self.test.project, self.plan)
         self.subject = subject_of(self._projects, NAME, self.lines)
-        self.subject.check(self.plan)
+        self.facts = self.subject.check(self.plan)
         return self.subject
 
     async def everywhere(

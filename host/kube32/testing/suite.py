@@ -32,7 +32,7 @@ class TestFile:
     def name(self) -> str:
         """The path within the project, such as "tests/hot.yaml"."""
         is_in_folder = self.project != self.path.parent
-        return f"{plan.FOLDER}/{self.path.name}" if is_in_folder else self.path.name
+        return f"{self.path.parent.resolve().name}/{self.path.name}" if is_in_folder else self.path.name
 
     @property
     def is_main(self) -> bool:
@@ -98,6 +98,8 @@ def _files_at(path: Path) -> list[Path]:
         if not path.is_dir():
             return [path] if path.exists() or path.suffix in _SUFFIXES else [path / plan.FILE]
     project = plan.project_of(path / "any.yaml")
+    if project != path and path.resolve().name == plan.FINDINGS.name:
+        return sorted(path.glob("*.yaml")) or [path / plan.FILE]
     files = of_project(project)
     if project != path:
         files = [file for file in files if file.parent != project]

@@ -1,5 +1,6 @@
 """Converts between the YAML of a test and Python's data, so that every step has one reader."""
 
+import math
 from collections.abc import Mapping
 from datetime import timedelta
 from pathlib import Path
@@ -56,7 +57,7 @@ def _text_of(scalar: object, place: Place) -> str:
     if isinstance(scalar, bytes | bytearray):
         return scalar.hex(" ")
     if isinstance(scalar, timedelta):
-        return duration_text(round(1000 * scalar.total_seconds()))
+        return duration(scalar)
     if isinstance(scalar, str | Path) or hasattr(scalar, "__float__"):
         return str(scalar)
     raise place.error(
@@ -72,6 +73,14 @@ def duration_text(length_ms: int) -> str:
         f"{count:g}{unit}" for count, unit in ((hours, "h"), (minutes, "m"), (rest_ms / 1000, "s")) if count
     )
     return "-" * (length_ms < 0) + ("".join(parts) or "0s")
+
+
+def duration(length: object) -> str:
+    """Returns the text for a number of seconds or a timedelta. It leaves anything else to a step's reader."""
+    seconds = length.total_seconds() if isinstance(length, timedelta) else length
+    if isinstance(seconds, int | float) and math.isfinite(seconds):
+        return duration_text(round(1000 * seconds))
+    return str(length)
 
 
 class _Dumper(yaml.SafeDumper):

@@ -40,7 +40,9 @@ rules.rules:
   retrigger: rules/reader.py:_retrigger
 
 test:
-  hardware never projects secrets setup steps strict timeout unmocked worker: testing/plan.py:_plan
+  faults hardware never projects secrets setup steps strict timeout unmocked worker: testing/plan.py:_plan
+test.faults:
+  active-low ignore: testing/fault_settings.py:read
 test.never:
   for log pin reading simulator-only: testing/never.py:_entry
 test.projects:

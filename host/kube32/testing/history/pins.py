@@ -1,5 +1,6 @@
 """Follows the file in which the nodes record each change of an output (kube32.hardware.history)."""
 
+import copy
 from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import NamedTuple
@@ -53,6 +54,12 @@ class PinHistory:
             pins = spec_of(device).get("pins") or {}
             for role, number in pins.items():
                 self._devices[Pin(homes.get(name, TESTED), number)] = name, role if len(pins) > 1 else ""
+
+    def emptied(self) -> PinHistory:
+        """Returns a history without changes that names its pins and its times alike."""
+        other = copy.copy(self)
+        other.changes = {}
+        return other
 
     def device_of(self, pin: Pin) -> str:
         """The Device that has the pin, if there is one."""

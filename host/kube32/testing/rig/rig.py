@@ -11,6 +11,7 @@ from kube32.client.board import RemoteBoard
 from kube32.client.cluster import Cluster
 from kube32.console.errors import UserError
 from kube32.model.objects import Obj
+from kube32.operations.board.pin_conditions import PinCondition
 from kube32.operations.source_lines import SourceLines
 from kube32.testing.cabled.stand_ins import StandIns
 from kube32.testing.cluster import NAME, TemporaryCluster
@@ -199,6 +200,17 @@ class Rig:
             for condition in never.conditions:
                 if problem := await self.virtual.why_unrecorded(condition, is_final=is_final):
                     raise UserError(f"{never.title}: {problem}", 1)
+
+    async def why_unrecorded(self, pin: int) -> str:
+        """Returns why the record cannot have changes of a GPIO of the tested board, or ""."""
+        condition = PinCondition(pin, "high")
+        if self.virtual is None:
+            return ""
+        try:
+            unused = await self.virtual.why_unrecorded(condition, is_final=False)
+            return unused or await self.virtual.why_unrecorded(condition, is_final=True)
+        except UserError:
+            return f"the board has no GPIO {pin}"
 
     async def last_pin_changes(self) -> list[str]:
         """For the report of a failure. Only a test in virtual time records them."""

@@ -1,0 +1,7 @@
+"""What a project's tests in pytest import (docs/reference/pytest.md)."""
+
+from kube32.pytest.case import StepFailed
+from kube32.pytest.project import LogLine, PinChange, Project
+from kube32.testing.rig.workload import Response
+
+__all__ = ["LogLine", "PinChange", "Project", "Response", "StepFailed"]

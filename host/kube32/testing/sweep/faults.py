@@ -1,0 +1,178 @@
+"""The faults that can happen at a moment, each as a trial with its steps."""
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from enum import StrEnum
+from pathlib import Path
+
+from kube32.client.simulated_parts import parts_of
+from kube32.contract.hardware import PARTS
+from kube32.model.objects import spec_of
+from kube32.operations.board.actions import PART_FILES
+from kube32.rules.model import RuleSet
+from kube32.testing.cluster import NAME
+from kube32.testing.steps.control_plane import START, STOP
+from kube32.testing.steps.redeploy import PROGRAM, RULES
+from kube32.testing.sweep.moments import Schedule
+from kube32.testing.sweep.replay import Outcome
+from kube32.testing.sweep.scenario import Scenario, Timed
+from kube32.testing.timing.virtual import BOOT_MS
+from kube32.testing.written import Data, duration_text
+
+_CUT = "5s"
+_PLACES = {"i2c": "address", "spi": "cs", "uart": "port"}
+
+
+class Kind(StrEnum):
+    """A budget runs the trials in this order."""
+
+    POWER_CUT = "power cut"
+    DEAD_SENSOR = "dead sensor"
+    OUTAGE = "outage"
+    REDEPLOYMENT = "redeployment"
+    RESTART = "restart"
+
+
+@dataclass(frozen=True, slots=True)
+class Trial:
+    """The fault begins with the step at the index `first`, and ends with that at `last`. `words` name it.
+
+    `stopped` has the nodes that the fault stops, or is None for all. `replaced` has the Devices whose drivers it
+    replaces. `sensor` is the one that is dead.
+    """
+
+    kind: Kind
+    words: str
+    schedule: Schedule
+    steps: list[Timed]
+    first: int
+    last: int
+    stopped: frozenset[str] | None = frozenset()
+    replaced: frozenset[str] = frozenset()
+    sensor: str = ""
+
+    @property
+    def lasts(self) -> bool:
+        """Whether some outputs keep running while the fault lasts."""
+        return self.kind in (Kind.DEAD_SENSOR, Kind.OUTAGE)
+
+
+def trials_at(
+    schedule: Schedule, scenario: Scenario, base: Outcome, rule_sets: Sequence[RuleSet]
+) -> Iterator[Trial]:
+    """Without the control plane, a test can reach only the tested board and its sensors."""
+    moment, subject = schedule.moment, scenario.subject
+    if not schedule.is_offline:
+        yield _brief(Kind.POWER_CUT, "a power cut", schedule, {"power-cut": _CUT}, stopped=None)
+        if devices := list(dict.fromkeys(each.device for each in base.outputs.values() if each.device)):
+            words = f"a redeployment of {' and '.join(devices) if len(devices) < 3 else 'the outputs'}"
+            yield _brief(
+                Kind.REDEPLOYMENT, words, schedule, {"redeploy": devices}, replaced=frozenset(devices)
+            )
+    if not (schedule.is_offline or moment.is_before_timer):
+        yield _brief(Kind.RESTART, "a restart", schedule, {"restart": None}, stopped=None)
+        if logic := [PROGRAM] * subject.has_code + [RULES] * bool(rule_sets):
+            words = f"a redeployment of the {' and the '.join(logic)}"
+            yield _brief(Kind.REDEPLOYMENT, words, schedule, {"redeploy": logic})
+    if not moment.is_before_timer:
+        yield from _dead_sensors(schedule, scenario, base, rule_sets)
+    if len(subject.board_names) > 1:
+        yield from _outages(schedule, scenario)
+
+
+def _brief(
+    kind: Kind,
+    words: str,
+    schedule: Schedule,
+    step: dict[str, Data],
+    stopped: frozenset[str] | None = frozenset(),
+    replaced: frozenset[str] = frozenset(),
+) -> Trial:
+    count = schedule.moment.earlier
+    steps = [*schedule.inputs[:count], Timed(schedule.moment.at_ms, step), *schedule.inputs[count:]]
+    return Trial(kind, words, schedule, steps, count, count, stopped, replaced)
+
+
+def _lasting(
+    schedule: Schedule, begin: dict[str, Data], end: Timed, during: Sequence[Timed] = ()
+) -> tuple[list[Timed], int, int]:
+    """Returns the steps, and the indexes of the fault's two. `during` replaces the inputs between these."""
+    count = schedule.moment.earlier
+    later = [each for each in schedule.inputs[count:] if each.at_ms > end.at_ms]
+    steps = [*schedule.inputs[:count], Timed(schedule.moment.at_ms, begin), *during, end, *later]
+    return steps, count, count + len(during) + 1
+
+
+def _outages(schedule: Schedule, scenario: Scenario) -> Iterator[Trial]:
+    """Each ends before the inputs resume."""
+    length_ms = schedule.held_ms - schedule.moment.at_ms - BOOT_MS - 10_000
+    subject = scenario.subject
+    for name, node in subject.board_names.items():
+        if not schedule.is_offline or node not in subject._homes.values():
+            step = {"power-cut": {"board": name, "for": duration_text(length_ms)}}
+            yield _brief(Kind.OUTAGE, f"an outage of the board {name}", schedule, step, frozenset([node]))
+    if scenario.has_own_control_plane and not schedule.is_offline:
+        steps = _lasting(schedule, {STOP: None}, Timed(schedule.moment.at_ms + length_ms, {START: None}))
+        yield Trial(Kind.OUTAGE, "an outage of the control plane", schedule, *steps, frozenset([NAME]))
+
+
+def _dead_sensors(
+    schedule: Schedule, scenario: Scenario, base: Outcome, rule_sets: Sequence[RuleSet]
+) -> Iterator[Trial]:
+    count, revived_ms = schedule.moment.earlier, schedule.revived_ms
+    during = [each for each in schedule.inputs[count:] if each.at_ms <= revived_ms]
+    steps = [*scenario.stage.setup, *(each.step for each in (*schedule.inputs[:count], *during))]
+    is_offline = schedule.is_offline or any(each.kind == STOP for each in during)
+    for name in _pluggable(scenario, base, rule_sets, is_offline):
+        if _stays_plugged(name, steps, len(scenario.stage.setup) + count):
+            fault = _lasting(schedule, {"unplug": name}, Timed(revived_ms, {"plug": name}), during)
+            yield Trial(Kind.DEAD_SENSOR, f"a failure of {Path(name).stem}", schedule, *fault, sensor=name)
+    scripted = {
+        _place_of(step): step for step in steps[: len(scenario.stage.setup) + count] if _place_of(step)
+    }
+    for place, step in scripted.items():
+        ((bus, fields),) = step.items()
+        if fields["replies"]:
+            others = [each for each in during if _place_of(each.step) != place]
+            last = next(each for each in reversed(steps) if _place_of(each) == place)
+            fault = _lasting(schedule, {bus: fields | {"replies": {}}}, Timed(revived_ms, last), others)
+            yield Trial(Kind.DEAD_SENSOR, f"a failure of the part at {place}", schedule, *fault)
+
+
+def _pluggable(
+    scenario: Scenario, base: Outcome, rule_sets: Sequence[RuleSet], is_offline: bool
+) -> Iterator[str]:
+    """Yields the Devices whose readings something may use, and the parts that the setup plugs in for a program."""
+    subject = scenario.subject
+    outputs = {each.device for each in base.outputs.values()}
+    read = {each.device for rules in rule_sets for rule in rules.rules for each in rule.readings}
+    is_any_read = subject.has_code or any("inputs" in spec_of(each) for each in subject.devices.values())
+    for name, device in subject.devices.items():
+        is_python = "python" in spec_of(device)
+        is_in_reach = not (is_offline and (is_python or name in subject._homes))
+        is_sensor = (is_python or bool(parts_of(device))) and name not in outputs
+        if is_sensor and is_in_reach and (is_any_read or name in read):
+            yield name
+    drivers = {spec_of(each)["driver"] for each in subject.devices.values()}
+    for part in (step["plug"] for step in scenario.stage.setup if "plug" in step and subject.has_code):
+        if part in PARTS.keys() - drivers or part.endswith(PART_FILES):
+            yield part
+
+
+def _stays_plugged(name: str, steps: Sequence[dict[str, Data]], count: int) -> bool:
+    """Whether the test's own steps have a part connected after `count` of them, and then leave it so."""
+    states = [
+        (index, "plug" in step or step.get("set", {}).get(name, {}).get("state") == "ok")
+        for index, step in enumerate(steps)
+        if name in (step.get("plug"), step.get("unplug")) or "state" in step.get("set", {}).get(name, {})
+    ]
+    return not states or (states[-1][0] < count and states[-1][1])
+
+
+def _place_of(step: dict[str, Data]) -> str:
+    """Returns where a step scripts a part's replies, as in "i2c address 0x55", or ""."""
+    ((kind, fields),) = step.items()
+    if kind not in _PLACES or "replies" not in fields:
+        return ""
+    number = int(str(fields.get(_PLACES[kind], 1)), 0)
+    return f"{kind.upper()} {_PLACES[kind]} {number:{'#04x' if kind == 'i2c' else 'd'}}"

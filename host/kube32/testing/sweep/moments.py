@@ -1,0 +1,167 @@
+"""Chooses the moments of a test at which a fault matters, and gives each the time to show its effect."""
+
+from collections.abc import Hashable, Iterator, Sequence
+from dataclasses import dataclass
+from typing import NamedTuple
+
+from kube32.testing.steps.control_plane import START, STOP
+from kube32.testing.sweep.intent import Leeway
+from kube32.testing.sweep.replay import Outcome
+from kube32.testing.sweep.scenario import Scenario, Timed
+from kube32.testing.written import duration_text
+
+BEFORE_MS = 500
+_WATCH_MS = 60_000
+_HORIZON_MS = 15 * 60_000
+_SAME_MOMENT_MS = 1000
+_FAULTS = ("power-cut", "restart", "redeploy", "migrate", START)
+_QUESTIONS = ("request", "send")
+
+
+class Moment(NamedTuple):
+    """It comes after the first `earlier` inputs. `words` say when, as in "20s after `click door`"."""
+
+    at_ms: int
+    earlier: int
+    words: str
+    is_before_timer: bool = False
+
+
+class _Edge(NamedTuple):
+    at_ms: int
+    output: str
+    is_on: bool
+
+    def __str__(self) -> str:
+        return f"{self.output} turns {'on' if self.is_on else 'off'}"
+
+
+@dataclass(frozen=True, slots=True)
+class Schedule:
+    """A test's inputs around a moment. They pause until `held_ms`, because the next input could hide a difference.
+
+    They pause again around `revived_ms`, once they have changed an output, so that a dead sensor misses one change.
+    """
+
+    moment: Moment
+    inputs: list[Timed]
+    held_ms: int
+    revived_ms: int
+    end_ms: int
+
+    @property
+    def is_offline(self) -> bool:
+        """Whether the test has stopped the control plane at the moment."""
+        return _is_offline(self.inputs[: self.moment.earlier])
+
+
+def hold_ms(leeway: Leeway) -> int:
+    """Returns the time for which the inputs pause."""
+    return leeway.notice_ms + _WATCH_MS
+
+
+def schedules_of(scenario: Scenario, base: Outcome, leeway: Leeway, delay_ms: int) -> list[Schedule]:
+    """`base` is the undisturbed run. A moment that repeats an earlier situation is left out."""
+    edges = _edges_of(base)
+    found: dict[Hashable, Moment] = {}
+    for cause, moment in sorted(_candidates(scenario, base, edges, leeway), key=lambda row: row[1]):
+        on_ms = min(moment.at_ms, _next_input_ms(scenario.inputs, moment.earlier, base.end_ms - 1))
+        outputs = frozenset(name for name in base.periods if base.is_on(name, on_ms))
+        found.setdefault((cause, outputs, _is_offline(scenario.inputs[: moment.earlier])), moment)
+    return [_schedule(scenario, edges, moment, hold_ms(leeway), delay_ms) for moment in found.values()]
+
+
+def _edges_of(base: Outcome) -> list[_Edge]:
+    starts = [_Edge(each.start_ms, name, True) for name, periods in base.periods.items() for each in periods]
+    ends = [_Edge(each.end_ms, name, False) for name, periods in base.periods.items() for each in periods]
+    return sorted(edge for edge in (*starts, *ends) if edge.at_ms < base.end_ms)
+
+
+def _candidates(
+    scenario: Scenario, base: Outcome, edges: Sequence[_Edge], leeway: Leeway
+) -> Iterator[tuple[Hashable, Moment]]:
+    """Yields each moment with its cause: the deployment, an input, or a change that a timer or a model has made."""
+    inputs, settle_ms = scenario.inputs, leeway.settle_ms
+    later = duration_text(settle_ms)
+    own = [(-1, base.deployed_ms, "the deployment")]
+    own += [
+        (index, base.steps[index].ended_ms, f"`{each.summary}`")
+        for index, each in enumerate(inputs)
+        if not each.is_of_model
+    ]
+    for number, (index, ended_ms, words) in enumerate(own):
+        next_ms = inputs[own[number + 1][0]].at_ms if own[number + 1 :] else base.end_ms
+        begun_ms = inputs[index].at_ms if index >= 0 else 0
+        between = [edge for edge in edges if begun_ms <= edge.at_ms <= next_ms]
+        kind = inputs[index].kind if index >= 0 else ""
+        reactions = {edge.output: edge for edge in reversed(between) if edge.at_ms <= ended_ms + settle_ms}
+        is_brief = next_ms - ended_ms < _SAME_MOMENT_MS and own[number + 1 :]
+        if kind not in _FAULTS and (reactions or not (is_brief or kind in _QUESTIONS)):
+            at_ms = ended_ms + settle_ms
+            yield (
+                words,
+                Moment(at_ms, _count_until(inputs, min(at_ms, next_ms - 1), index), f"{later} after {words}"),
+            )
+        for edge in between:
+            is_reaction = reactions.get(edge.output) is edge and kind != "clock"
+            if not (is_reaction or (kind in _FAULTS and edge.at_ms <= ended_ms + settle_ms)):
+                yield from _around(edge, inputs, index, edges, settle_ms)
+
+
+def _around(
+    edge: _Edge, inputs: Sequence[Timed], index: int, edges: Sequence[_Edge], settle_ms: int
+) -> Iterator[tuple[Hashable, Moment]]:
+    """Changes that come together share their moments. Only a timer's change has one just before it."""
+    together = [each for each in edges if abs(each.at_ms - edge.at_ms) < BEFORE_MS]
+    if together[0] is not edge:
+        return
+    count = _count_until(inputs, edge.at_ms - 1, index)
+    follows_model = (
+        count > 0 and inputs[count - 1].is_of_model and edge.at_ms - inputs[count - 1].at_ms < settle_ms
+    )
+    before_ms = edge.at_ms - BEFORE_MS
+    if not follows_model and before_ms > (inputs[count - 1].at_ms if count else 0):
+        yield ("before", str(edge)), Moment(before_ms, count, f"just before {edge}", is_before_timer=True)
+    yield "after", Moment(edge.at_ms + settle_ms, count, f"{duration_text(settle_ms)} after {edge}")
+
+
+def _count_until(inputs: Sequence[Timed], at_ms: int, index: int) -> int:
+    """Returns the number of the inputs up to that at `index`, and of a model's inputs that follow it until a time."""
+    count = index + 1
+    while count < len(inputs) and inputs[count].is_of_model and inputs[count].at_ms <= at_ms:
+        count += 1
+    return count
+
+
+def _next_input_ms(inputs: Sequence[Timed], count: int, otherwise: int) -> int:
+    return inputs[count].at_ms if count < len(inputs) else otherwise
+
+
+def _is_offline(earlier: Sequence[Timed]) -> bool:
+    return [each.kind for each in earlier if each.kind in (STOP, START)][-1:] == [STOP]
+
+
+def _schedule(
+    scenario: Scenario, edges: Sequence[_Edge], moment: Moment, pause_ms: int, delay_ms: int
+) -> Schedule:
+    earlier, later = scenario.inputs[: moment.earlier], scenario.inputs[moment.earlier :]
+    held_ms = revived_ms = moment.at_ms + pause_ms
+    later = [each for each in later if each.at_ms <= moment.at_ms + _HORIZON_MS]
+    first_ms = later[0].at_ms if later else moment.at_ms + _HORIZON_MS
+    shift_ms = max(0, held_ms - first_ms)
+    change_ms = next(
+        (edge.at_ms for edge in edges if first_ms <= edge.at_ms <= moment.at_ms + _HORIZON_MS), None
+    )
+    causes = [each for each in later if change_ms is not None and each.at_ms < max(change_ms, first_ms + 1)]
+    rest = later[len(causes) :]
+    inputs = [*earlier, *_shifted(causes, shift_ms)]
+    if causes and change_ms is not None:
+        revived_ms = change_ms + shift_ms + pause_ms
+        shift_ms = max(shift_ms, revived_ms + pause_ms - rest[0].at_ms) if rest else shift_ms
+    inputs += _shifted(rest, shift_ms)
+    last_ms = max(revived_ms, min(scenario.end_ms, moment.at_ms + _HORIZON_MS) + shift_ms)
+    return Schedule(moment, inputs, held_ms, revived_ms, last_ms + pause_ms + delay_ms)
+
+
+def _shifted(inputs: Sequence[Timed], shift_ms: int) -> list[Timed]:
+    return [each._replace(at_ms=each.at_ms + shift_ms) for each in inputs]
