@@ -2,6 +2,18 @@
 
 from kube32.pytest.case import StepFailed
 from kube32.pytest.project import LogLine, PinChange, Project
+from kube32.testing.parts import I2cPart, Nack, SpiPart, UartPart, Write
 from kube32.testing.rig.workload import Response
 
-__all__ = ["LogLine", "PinChange", "Project", "Response", "StepFailed"]
+__all__ = [
+    "I2cPart",
+    "LogLine",
+    "Nack",
+    "PinChange",
+    "Project",
+    "Response",
+    "SpiPart",
+    "StepFailed",
+    "UartPart",
+    "Write",
+]

@@ -106,7 +106,9 @@ class Bridge:
     async def _attempt(self, work: Work[Any], otherwise: _Done | None = None) -> _Done:
         try:
             value = await work(self._session)
-        except Exception as error:
+        except asyncio.CancelledError:
+            raise
+        except BaseException as error:  # a part may call pytest.fail, which raises no Exception
             return _Done(error=error)
         return otherwise or _Done(value)
 

@@ -22,6 +22,7 @@ from kube32.testing.action import Facts, Observation
 from kube32.testing.cabled.support import Unsupported
 from kube32.testing.costs import Costs
 from kube32.testing.incidents import Later
+from kube32.testing.parts.recorder import Recorder
 from kube32.testing.run import SIDES, Run
 from kube32.testing.session import FAILURES, PHYSICAL, Session, Taken, message_of
 from kube32.testing.step import Step
@@ -175,6 +176,8 @@ class Case:
         except BaseException:
             self._is_explained = True
             raise
+        if self._is_swept and (parts := self.session.rig.parts):
+            parts.recorder = Recorder()
         self._judge(self.call(Session.start))
         if self._choice == "board" and self._engine != PHYSICAL:
             self._grants = self.call(rehearsal.grants_in)

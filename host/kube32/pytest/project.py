@@ -18,9 +18,11 @@ from kube32.testing.conditions import length_ms
 from kube32.testing.history.log import STEP
 from kube32.testing.history.pins import TESTED, Pin
 from kube32.testing.not_yet import NotYet
+from kube32.testing.parts import Part, attached
 from kube32.testing.rig.workload import Response
 from kube32.testing.session import Session
 from kube32.testing.step import Step
+from kube32.testing.steps.attach import Attach, Detach
 
 type Duration = str | float | timedelta
 """A text such as "1h30m", or a number of seconds."""
@@ -78,6 +80,17 @@ class Project:
         """Disconnects the part of a Device, or a simulated part."""
         __tracebackhide__ = True
         self._take({"unplug": part})
+
+    def attach[P: Part](self, part: P) -> P:
+        """Connects a part that is written in Python, and returns it. It stays attached through restarts."""
+        __tracebackhide__ = True
+        self._case.take(Step(f"attach {_title_of(part)}", Attach(part), _caller()))
+        return part
+
+    def detach(self, part: Part) -> None:
+        """Disconnects a part that `attach` has connected."""
+        __tracebackhide__ = True
+        self._case.take(Step(f"detach {_title_of(part)}", Detach(part), _caller()))
 
     def drive(self, pin: int, level: str) -> None:
         """Drives an input "low" or "high", or leaves it "open"."""
@@ -246,6 +259,15 @@ def _caller() -> Place:
     while frame.f_back and frame.f_code.co_filename.startswith(_PACKAGE):
         frame = frame.f_back
     return Place(Path(frame.f_code.co_filename), frame.f_lineno)
+
+
+def _title_of(part: Part) -> str:
+    __tracebackhide__ = True
+    try:
+        attached.check(part)
+    except UserError as error:
+        raise ValueError(error.message) from None
+    return part._title
 
 
 def _length_ms(text: str, what: str) -> int:

@@ -3,13 +3,14 @@
 import math
 from abc import ABC, abstractmethod
 from collections.abc import Callable
+from datetime import timedelta
 
 from kube32.contract.hardware import HARDWARE_LIMITS
 from kube32.formats.duration import duration_ms
 from kube32.system.virtual_time.protocol import Bus
 from kube32.testing.parts.writes import Writes
 
-type Duration = str | float
+type Duration = str | float | timedelta
 """A text such as "30ms", or a number of seconds."""
 
 
@@ -92,7 +93,9 @@ class UartPart(Part):
         if not isinstance(data, bytes | bytearray | memoryview):
             raise TypeError(f"{self._title} can send only bytes, not {type(data).__name__}")
         if self._send is None:
-            raise RuntimeError(f"{self._title} cannot send, because it is not attached")
+            raise RuntimeError(
+                f"{self._title} cannot send: it is not attached, or the project is not deployed yet"
+            )
         self._send(bytes(data), _milliseconds(after))
 
 
@@ -102,6 +105,8 @@ def _check_range(name: str, value: object, least: int, most: int, rule: str = ""
 
 
 def _milliseconds(duration: Duration) -> int:
+    if isinstance(duration, timedelta):
+        duration = duration.total_seconds()
     if isinstance(duration, str) and (ms := duration_ms(duration)) is not None:
         return ms
     if isinstance(duration, int | float) and 0 <= duration < math.inf:

@@ -67,6 +67,7 @@ class Scenario:
             and _is_written(taken.step)
             and not (taken.result and taken.result.skipped)
         ]
+        _add_replay_of_parts(session, setup, inputs, end_ms)
         inputs.sort(key=lambda each: each.at_ms)
         preparing.build_normally(folder, plan)
         return cls(
@@ -78,6 +79,19 @@ class Scenario:
         """Whether the control plane is apart from all boards."""
         choices = self.stage.choices
         return not choices.control_plane and (bool(choices.board) or "worker" in self.stage.settings)
+
+
+def _add_replay_of_parts(
+    session: Session, setup: list[dict[str, Data]], inputs: list[Timed], end_ms: int
+) -> None:
+    """Adds the scripted steps that stand in for a case's Python parts. Raises UserError if a part has no script."""
+    parts = session.rig.parts
+    for at_ms, step in parts.recorder.steps() if parts and parts.recorder else ():
+        (kind,) = step
+        if at_ms == 0 and kind not in ("plug", "unplug"):  # the deployment connects a Device's part
+            setup.append(step)
+        elif at_ms <= end_ms:
+            inputs.append(Timed(at_ms, step, kind, is_of_model=True))
 
 
 def _is_written(step: Step) -> bool:
