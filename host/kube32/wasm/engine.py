@@ -12,11 +12,10 @@ from kube32.contract import Limits, text
 from kube32.formats.wasm_module import ModuleInfo, ModuleRefused, parse_module
 from kube32.wasm.alarm import make_alarm
 from kube32.wasm.cache import CompiledCache
-from kube32.wasm.costs.counters import Counters
 from kube32.wasm.host import Place
 from kube32.wasm.native import Frame, FuncTypes
 from kube32.wasm.places import function_names, places_of
-from kube32.wasm.rewrite import REWRITE_VERSION, Hidden, hidden_exports, rewrite
+from kube32.wasm.rewrite import REWRITE_VERSION, Hidden, Instrumentation, hidden_exports, rewrite
 from kube32.wasm.ticker import Ticker
 from kube32.wasm.validate import validate
 
@@ -77,7 +76,12 @@ class Engine:
             self.alarm.close()
 
     def compile(
-        self, wasm: bytes, info: ModuleInfo, hidden: Hidden, sub_page: bool, counters: Counters | None = None
+        self,
+        wasm: bytes,
+        info: ModuleInfo,
+        hidden: Hidden,
+        sub_page: bool,
+        counters: Instrumentation | None = None,
     ) -> wasmtime.Module:
         """The module in machine code, from the cache if it is there."""
         key = f"{info.digest}-{'byte' if sub_page else 'page'}"
@@ -102,7 +106,7 @@ class LoadedModule:
     """A valid module. It is compiled when it first starts: once for limits of whole pages, once for smaller ones."""
 
     def __init__(
-        self, engine: Engine, wasm: bytes, info: ModuleInfo, counters: Counters | None = None
+        self, engine: Engine, wasm: bytes, info: ModuleInfo, counters: Instrumentation | None = None
     ) -> None:
         self.engine = engine
         self.counters = counters
@@ -110,26 +114,26 @@ class LoadedModule:
         self.digest = info.digest
         self.kind = info.kind
         self.hidden = hidden_exports(info)
-        self._wasm = wasm
+        self.wasm = wasm
         self._compiled: dict[bool, wasmtime.Module] = {}
-        self._counted: dict[Counters, LoadedModule] = {}
+        self._counted: dict[Instrumentation, LoadedModule] = {}
         self._lock = threading.Lock()
 
-    def with_counters(self, counters: Counters) -> "LoadedModule":
-        """The same module, with the same digest and snapshots, whose machine code counts its operations."""
-        return self._counted.setdefault(counters, LoadedModule(self.engine, self._wasm, self.info, counters))
+    def with_counters(self, counters: Instrumentation) -> "LoadedModule":
+        """The same module, with the same digest and snapshots, whose machine code counts operations or lines."""
+        return self._counted.setdefault(counters, LoadedModule(self.engine, self.wasm, self.info, counters))
 
     @cached_property
     def function_names(self) -> dict[int, str]:
         """Readable names by function index."""
-        return function_names(self._wasm, self.info)
+        return function_names(self.wasm, self.info)
 
     def compiled(self, sub_page: bool) -> wasmtime.Module:
         """Machine code for a memory with pages of 64 KiB, or of one byte."""
         with self._lock:
             if sub_page not in self._compiled:
                 self._compiled[sub_page] = self.engine.compile(
-                    self._wasm, self.info, self.hidden, sub_page, self.counters
+                    self.wasm, self.info, self.hidden, sub_page, self.counters
                 )
             return self._compiled[sub_page]
 
@@ -137,7 +141,7 @@ class LoadedModule:
         self, frames: Sequence[Frame], sub_page: bool, trap_code: int | None = None
     ) -> tuple[Place, ...]:
         """Where in its source the module was, by the frames of a trap."""
-        return places_of(self._wasm, self.info, frames, sub_page, trap_code, self.counters)
+        return places_of(self.wasm, self.info, frames, sub_page, trap_code, self.counters)
 
 
 def _config() -> wasmtime.Config:

@@ -20,6 +20,7 @@ from kube32.model.footprint import reserved_bytes
 from kube32.model.luggage import SECTIONS
 from kube32.system import virtual_time
 from kube32.wasm.abi import Interrupted, NotOffered, PodAbi, callback
+from kube32.wasm.abi.callbacks import HostFunction
 from kube32.wasm.abi.wasi import WasiFunctions
 from kube32.wasm.engine import LoadedModule
 from kube32.wasm.heap import NoMemory
@@ -109,7 +110,8 @@ class Instance:
         self._held_since: int | None = None
         self._exports: dict[str, tuple[Any, bool]] = {}
         constants = module.info.constants
-        largest_memory = max(self._plan.limit_bytes, constants.length if constants else 0)
+        added_bytes = module.counters.memory_bytes if module.counters else 0
+        largest_memory = max(self._plan.limit_bytes, constants.length if constants else 0, added_bytes)
         self._native = NativeInstance(
             module.engine.native, largest_memory, limits.pod_table_elements, self._on_epoch
         )
@@ -448,8 +450,9 @@ class Instance:
         imports = []
         for declared in self.module.info.imports:
             found = self.module.info.types[declared.type_index]
+            function = functions[declared.module].get(declared.name) or partial(_not_offered, declared.module)
             run = callback(
-                functions[declared.module].get(declared.name) or partial(_not_offered, declared.module),
+                self._imported(function),
                 len(found.params),
                 bool(found.results),
                 partial(self._on_fault, declared.name),
@@ -459,6 +462,10 @@ class Instance:
                 self._native.host_function(types.address(signature), run, found.results == ("i64",))
             )
         return imports
+
+    def _imported(self, function: HostFunction) -> HostFunction:
+        """Returns what the module imports for a host function. A subclass may wrap it."""
+        return function
 
     def _let_grow(self) -> None:
         """The module's memory.grow becomes `_grow` (rewrite.py)."""

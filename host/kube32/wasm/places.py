@@ -11,12 +11,11 @@ from kube32.formats import leb128
 from kube32.formats.wasm_module import ModuleInfo
 from kube32.wasm import constants
 from kube32.wasm.code import CODE_SECTION, bodies, locals_of
-from kube32.wasm.costs.counters import Counters
 from kube32.wasm.folded_traps import trapping_offset
 from kube32.wasm.host import Place
 from kube32.wasm.lines import lines_of
 from kube32.wasm.native import Frame
-from kube32.wasm.rewrite import _replaced_body, original_offset, replacements
+from kube32.wasm.rewrite import Instrumentation, _replaced_body, original_offset, replacements
 from kube32.wasm.symbols import demangled
 
 _FUNCTION_NAMES = 1
@@ -29,7 +28,7 @@ def places_of(
     frames: Sequence[Frame],
     sub_page: bool,
     trap_code: int | None = None,
-    counters: Counters | None = None,
+    counters: Instrumentation | None = None,
 ) -> tuple[Place, ...]:
     """The places of a call's frames. `sub_page`: the running code was rewritten for a memory below a page."""
     code = next((s for s in info.sections if s.id == CODE_SECTION), None)

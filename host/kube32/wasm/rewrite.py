@@ -10,21 +10,18 @@ stay.
 - `memory.grow` asks the node, which may have no memory left: it calls the function in a hidden table, where the node
   puts one of its own.
 - A constant segment becomes a second memory (_constants.py).
-- In a test, counters are added (costs/counters.py).
+- In a test, counters are added (costs/counters.py or coverage/probes.py).
 """
 
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
-from typing import TYPE_CHECKING
+from typing import Protocol
 
 from kube32.contract import K32S
 from kube32.formats import leb128
 from kube32.formats.wasm_module import ModuleInfo
 from kube32.wasm import constants
 from kube32.wasm.code import MEMORY_GROW, MEMORY_SIZE, bodies, instructions, locals_of
-
-if TYPE_CHECKING:
-    from kube32.wasm.costs.counters import Counters
 
 REWRITE_VERSION = 5
 """Part of the cache's key: changes when the same module would be rewritten otherwise."""
@@ -66,6 +63,29 @@ class Hidden:
         return [self.name("d", i) for i in self.data_probes] + [self.name("e", i) for i in self.elem_probes]
 
 
+class Instrumentation(Protocol):
+    """The counting code that a test adds to a module."""
+
+    @property
+    def memory_bytes(self) -> int:
+        """The size of the memory that it adds, or 0."""
+
+    def key(self, info: ModuleInfo) -> str:
+        """Returns a text that differs wherever the added code does."""
+
+    def add_to_code(self, sections: dict[int, bytes], info: ModuleInfo) -> None:
+        """Changes the module's functions, before any other rewriting."""
+
+    def add_exports(self, sections: dict[int, bytes], info: ModuleInfo, hidden: Hidden) -> None:
+        """Adds its own functions and exports, after all other rewriting."""
+
+    def counted_body(self, body: bytes, info: ModuleInfo, function: int) -> bytes:
+        """Returns what `add_to_code` makes of a function's body."""
+
+    def original_offset(self, body: bytes, info: ModuleInfo, function: int, offset: int) -> int:
+        """Returns where the instruction at `offset` of the counted body is in `body`."""
+
+
 def hidden_exports(info: ModuleInfo) -> Hidden:
     """What has to be reached in a module. The prefix is one that no export of it has."""
     prefix = "\x01k32."
@@ -89,7 +109,7 @@ def hidden_exports(info: ModuleInfo) -> Hidden:
 
 
 def rewrite(
-    wasm: bytes, info: ModuleInfo, hidden: Hidden, sub_page: bool, counters: "Counters | None" = None
+    wasm: bytes, info: ModuleInfo, hidden: Hidden, sub_page: bool, counters: Instrumentation | None = None
 ) -> bytes:
     """The rewritten module, without custom sections. `wasm` is valid."""
     sections = {

@@ -26,6 +26,7 @@ DESCRIPTIONS = {
     "KUBE32_REGISTRY_PASSWORD": "Password or token of `KUBE32_REGISTRY_USER`.",
     "KUBE32_REGISTRY_USER": "User for `kube32-cli push --to`. Default: that of `docker login`.",
     "KUBE32_MDNS": "For tests: an `ADDRESS:PORT` that replaces the mDNS multicast group.",
+    "KUBE32_COVERAGE": "Internal: the folder through which the nodes of `kube32-cli test` report coverage.",
     "KUBE32_COSTS": "Internal: how the nodes of `kube32-cli test` count what calls cost on the chip.",
     "KUBE32_MOCKS": "Internal: a file in which `kube32-cli test` stores the responses of its `mock` steps.",
     "KUBE32_MOCKS_PORT": "Internal: the port on which `kube32-cli test` serves its mocks to `k32node`.",

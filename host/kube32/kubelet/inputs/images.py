@@ -18,6 +18,7 @@ from kube32.contract import NAMES, Limits, resource_of, text
 from kube32.formats.wasm_module import ModuleRefused
 from kube32.kubelet.calls.threads import NodeThreads
 from kube32.kubelet.inputs.counting import Counting, is_built_in
+from kube32.kubelet.inputs.covering import Covering
 from kube32.kubelet.inputs.storage import NodeStorage, stored_name
 from kube32.model.images import module_of
 from kube32.model.objects import Obj, annotation, key_of
@@ -50,7 +51,7 @@ class Images:
         cache_dir: Path,
         threads: NodeThreads,
         storage: NodeStorage | None = None,
-        counting: Counting | None = None,
+        counting: Counting | Covering | None = None,
     ) -> None:
         self.counting = counting
         self._storage = storage

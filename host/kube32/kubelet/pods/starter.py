@@ -18,6 +18,7 @@ from kube32.kubelet.calls.calls import RunSettings
 from kube32.kubelet.calls.kept_report import DRIVER_SUFFIX, KeptReport, News
 from kube32.kubelet.calls.logs import ContainerLog
 from kube32.kubelet.inputs.config import ConfigSource, SavedSource, arguments, environment
+from kube32.kubelet.inputs.counting import instance_class
 from kube32.kubelet.inputs.downward import ConfigError
 from kube32.kubelet.inputs.empty_dirs import EmptyDirs
 from kube32.kubelet.inputs.programs import load_program
@@ -39,7 +40,6 @@ from kube32.model.objects import Obj, annotation, labels_of
 from kube32.model.topics import is_listed
 from kube32.net.service_call import Caller, ServiceCall
 from kube32.wasm import FileTable, HostServices, Instance, LoadedModule, Mount, PodClock
-from kube32.wasm.costs.instance import CountedInstance
 
 
 def _publish(context: PodContext, report: KeptReport | None, topic: str, payload: bytes) -> int:
@@ -311,7 +311,7 @@ class Starter:
         return lambda call: asyncio.run_coroutine_threadsafe(answer(caller, call), loop)
 
     def _instantiate(self, module: LoadedModule, services: HostServices, restore: bool) -> Instance:
-        instance = (CountedInstance if module.counters else Instance).start(
+        instance = instance_class(module).start(
             module,
             limits=self._node.limits,
             memory_limit=_memory_limit(self._container()),
@@ -319,7 +319,7 @@ class Starter:
             restore=restore,
             rules=rules_of(self._context.pod, self._node.limits),
         )
-        if isinstance(instance, CountedInstance) and (counting := self._node.images.counting):
+        if module.counters and (counting := self._node.images.counting):
             counting.attach(instance, self._context.pod)
         return instance
 

@@ -53,6 +53,7 @@ class Counters:
 
     is_native: bool
     by_function: bool = False
+    memory_bytes = 0
 
     def key(self, info: ModuleInfo) -> str:
         """For the cache of compiled modules. It differs wherever the added code does."""

@@ -11,7 +11,7 @@ from typing import Any
 from kube32.formats.k32s import HeldEvent
 from kube32.wasm.borrowed import ffi, global_get
 from kube32.wasm.costs import records, weights
-from kube32.wasm.costs.counters import python_thread
+from kube32.wasm.costs.counters import Counters, python_thread
 from kube32.wasm.host import HttpCall
 from kube32.wasm.instance import Instance
 from kube32.wasm.native import NEVER
@@ -38,7 +38,7 @@ class CountedInstance(Instance):
 
     def record_as(self, workload: str, settings: records.Settings, *, is_driver: bool) -> None:
         """The node polls a driver, so its requests are summed up as ticks are."""
-        assert self.module.counters is not None
+        assert isinstance(self.module.counters, Counters)
         self._workload = workload
         self._settings = settings
         self._is_driver = is_driver

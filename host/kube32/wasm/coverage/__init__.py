@@ -1,0 +1,1 @@
+"""Counts the lines that a test's pods execute, outside their memory. `kube32.testing.coverage` reports them."""
