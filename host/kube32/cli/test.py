@@ -56,6 +56,12 @@ from kube32.formats.user_files import read_once
     metavar="DURATION",
     help="With --faults: start no further trial after this time, such as 2m, and list what is left out.",
 )
+@click.option(
+    "--coverage",
+    type=PATH,
+    metavar="FILE",
+    help="Write an LCOV file with the lines of C, C++ and Python that the tests execute on the simulator.",
+)
 @click.option("--junit", type=PATH, metavar="FILE", help="Write a JUnit XML report.")
 @click.option(
     "--timeout",
@@ -78,6 +84,7 @@ def run_test(
     sanitize: bool = False,
     faults: bool = False,
     budget: str | None = None,
+    coverage: Path | None = None,
     **cable: Any,
 ) -> None:
     """Build a project and run its tests, each in a temporary cluster.
@@ -92,11 +99,14 @@ def run_test(
     from kube32.conformance.runner import Result
     from kube32.testing import reporting, suite
     from kube32.testing.costs import Costs
+    from kube32.testing.coverage.measurement import Measurement
+    from kube32.testing.coverage.report import clear
     from kube32.testing.preparing import Choices
     from kube32.testing.whole_suite import prepare
 
     results: list[Result] = []
     costs = Costs(is_profile=profile)
+    measurement = Measurement() if coverage else None
 
     @read_once()
     def test() -> int:
@@ -112,10 +122,16 @@ def run_test(
             raise UserError("--no-simulator needs --board or --control-plane")
         if no_simulator and profile:
             raise UserError("--profile counts on the simulator: omit --no-simulator")
+        if coverage and no_simulator:
+            raise UserError("--coverage counts on the simulator: omit --no-simulator")
+        if coverage and profile:
+            raise UserError("give either --coverage or --profile, because counting lines distorts the times")
         if faults and cabling:
             raise UserError("--faults needs virtual time, which a board lacks: omit --port")
         budget_s = _budget_s(budget, faults)
-        choices = Choices(board, control_plane, timeout, no_simulator, sanitize, cabling)
+        if coverage:
+            clear(coverage)
+        choices = Choices(board, control_plane, timeout, no_simulator, sanitize, cabling, measurement)
         work = prepare(
             suite.find(paths or [Path()], junit), choices, results, target.findings, costs, budget_s
         )
@@ -135,6 +151,10 @@ def run_test(
         raise
     finally:
         write_report(junit, report.junit(results, error, "kube32-test"))
+    if coverage and measurement:
+        counted = measurement.finish()
+        counted.write(coverage)
+        print(f"\n{counted.summary()}\n")
     if profile:
         print(costs.profile(), end="\n\n")
     print(reporting.summary(results))

@@ -7,7 +7,7 @@ import shutil
 import subprocess
 from collections.abc import Iterator
 from contextlib import contextmanager
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from kube32.console.errors import UserError
@@ -26,6 +26,8 @@ from kube32.system import files
 
 _HEADERS = WORK / "include"
 _SANITIZED = WORK / "sanitized"
+_INSTRUMENTED = WORK / "instrumented"
+_STRIPPING = ("-s", "-S", "--strip-all", "--strip-debug")
 
 # Cargo.toml may say otherwise, for those who build without us.
 _CARGO = {"CARGO_PROFILE_RELEASE_DEBUG": "1", "CARGO_PROFILE_RELEASE_STRIP": "none"}
@@ -95,6 +97,19 @@ def build_stripped(project: Project, *, sanitize: bool = False) -> tuple[bytes, 
     return built.module, built.debug
 
 
+def build_instrumented(project: Project, instrumenter: c_tree.Instrumenter, *, sanitize: bool) -> bytes:
+    """Returns a further build of C or C++, with its names and lines. It is not deployed. Raises UserError."""
+    settings = build_settings.read(files_of(project.folder))
+    usual = _tree(project, settings, sanitize=sanitize)
+    link_flags = [flag for flag in usual.link_flags if flag not in _STRIPPING]
+    tree = replace(usual, work=_INSTRUMENTED, link_flags=link_flags, instrumenter=instrumenter)
+    target = project.folder / _INSTRUMENTED / "module.wasm"
+    with _locked(project.folder / WORK):
+        _write_headers(project.folder)
+        c_tree.build(tree, target)
+        return target.read_bytes()
+
+
 def _prebuilt(file: Path, settings: BuildSettings) -> Built:
     assert settings.module
     if not file.is_file():
@@ -154,9 +169,14 @@ def _write_headers(folder: Path) -> None:
 
 
 def _c(project: Project, settings: BuildSettings, target: Path, *, sanitize: bool) -> set[Path]:
-    """The ABI's header may be in the folder, in its `include` as the public Kube32 puts it, or nowhere."""
     _write_headers(project.folder)
-    tree = c_tree.Tree(
+    inputs = c_tree.build(_tree(project, settings, sanitize=sanitize), target)
+    return {path for path in inputs if not path.is_relative_to(WORK)}
+
+
+def _tree(project: Project, settings: BuildSettings, *, sanitize: bool) -> c_tree.Tree:
+    """The ABI's header may be in the folder, in its `include` as the public Kube32 puts it, or nowhere."""
+    return c_tree.Tree(
         project.folder,
         _SANITIZED if sanitize else WORK,
         settings.sources,
@@ -166,8 +186,6 @@ def _c(project: Project, settings: BuildSettings, target: Path, *, sanitize: boo
         settings.stack_bytes,
         sanitize,
     )
-    inputs = c_tree.build(tree, target)
-    return {path for path in inputs if not path.is_relative_to(WORK)}
 
 
 def _own(folder: Path, settings: BuildSettings, target: Path) -> None:

@@ -14,6 +14,7 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
+from typing import Protocol
 
 from kube32.console.errors import UserError
 from kube32.sdk import compilers, sanitizer
@@ -24,6 +25,10 @@ _MAIN = re.compile(rb"^\s*int\s+main\s*\(", re.MULTILINE)
 # The line marker at the start of a header. That of a system header ends with further flags.
 _INCLUDED = re.compile(rb'^# 1 "([^<].*)" 1\r?$', re.MULTILINE)
 _CXX = ("-std=gnu++17", "-fno-exceptions", "-Wno-missing-field-initializers")  # the wrappers write {0}
+_UNOPTIMIZED_IR = (
+    *("-S", "-emit-llvm", "-Xclang", "-disable-llvm-passes"),
+    *("-femit-all-decls", "-g", "-gcolumn-info", "-w"),
+)
 _INITIALIZE = """void __wasm_call_ctors(void);
 __attribute__((export_name("_initialize"))) void _initialize(void) { __wasm_call_ctors(); }
 """
@@ -44,6 +49,17 @@ class Tree:
     link_flags: Sequence[str] = ()
     stack_bytes: int = 0
     sanitize: bool = False
+    instrumenter: "Instrumenter | None" = None
+
+
+class Instrumenter(Protocol):
+    """Edits the LLVM IR of each source before it is optimized."""
+
+    runtime: str
+    """The C source of the functions that the edited code calls."""
+
+    def edited(self, ir: str, inputs: frozenset[Path]) -> str:
+        """Returns the edited IR. `inputs` are the source and its headers, without those of the system."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -97,7 +113,10 @@ class _Builder:
         return [unit for unit in units if unit.source not in included] or units
 
     def link(self, units: list[_Unit], target: Path) -> None:
-        objects = list(self._pool.map(self._compiled, units))
+        if instrumenter := self._tree.instrumenter:
+            objects = self._instrumented(units, instrumenter)
+        else:
+            objects = list(self._pool.map(self._compiled, units))
         if self._tree.sanitize:
             # It comes first, or the linker would take the C library's handler for the stack too.
             objects.insert(0, self._generated("sanitizer.c", sanitizer.runtime()))
@@ -143,6 +162,31 @@ class _Builder:
         if self._preprocessed(unit.source, unit.command).digest != unit.digest:
             return draft  # a file was saved meanwhile, so the digest may not be that of this code
         files.replace(folder / draft, folder / path)
+        return path
+
+    def _instrumented(self, units: list[_Unit], instrumenter: Instrumenter) -> list[Path]:
+        listings = zip(units, self._pool.map(self._unoptimized_ir, units), strict=True)
+        edited = [instrumenter.edited(ir, unit.headers | {unit.source}) for unit, ir in listings]
+        objects = list(self._pool.map(self._compiled_ir, units, edited))
+        return [*objects, self._generated("instrumentation.c", instrumenter.runtime)]
+
+    def _unoptimized_ir(self, unit: _Unit) -> str:
+        """It includes the static and inline functions that nothing calls."""
+        path = self._tree.work / "objects" / f"{unit.digest}.ll"
+        done = self._run(*unit.command, *_UNOPTIMIZED_IR, "-o", path, _argument(unit.source))
+        _show(done, f"{self._tree.folder / unit.source} does not compile")
+        return (self._tree.folder / path).read_text(encoding="latin-1")
+
+    def _compiled_ir(self, unit: _Unit, ir: str) -> Path:
+        folder = self._tree.folder
+        digest = hashlib.sha256((unit.digest + ir).encode()).hexdigest()[:24]
+        path = self._tree.work / "objects" / f"{unit.source.name}-{digest}.o"
+        if not (folder / path).exists():
+            source, draft = path.with_suffix(".ll"), path.with_suffix(".part.o")
+            (folder / source).write_text(ir, encoding="latin-1")
+            done = self._run(*unit.command, "-w", "-Qunused-arguments", "-c", "-o", draft, source)
+            _show(done, f"{folder / unit.source} does not compile after its instrumentation")
+            files.replace(folder / draft, folder / path)
         return path
 
     def _generated(self, name: str, text: str) -> Path:

@@ -99,6 +99,10 @@ class TemporaryCluster(Temporary):
         """Has the simulator's nodes record what calls cost. Call it before `start`."""
         self._environment |= costs.environment(self._folder)
 
+    def count_lines(self, variables: dict[str, str]) -> None:
+        """Gives the simulator's nodes the result of `Measurement.prepare`. Call it before `start`."""
+        self._environment |= variables
+
     def forbid_unmocked(self) -> None:
         """Has the nodes refuse calls of outside hosts that have no mock."""
         mock_log.forbid_unmocked(self._mocks_file)

@@ -16,6 +16,7 @@ from kube32.testing import plan, run
 from kube32.testing.boards import default_board
 from kube32.testing.cabled.cable import Cabling
 from kube32.testing.costs import Costs
+from kube32.testing.coverage.measurement import Measurement, check_language
 from kube32.testing.reporting import Reporter
 from kube32.testing.session import PHYSICAL
 from kube32.testing.suite import TestFile
@@ -31,6 +32,7 @@ class Choices:
     no_simulator: bool = False
     sanitize: bool = False
     cabling: Cabling | None = None
+    coverage: Measurement | None = None
 
 
 def prepare(
@@ -48,6 +50,8 @@ def prepare(
     chosen = choices.board or choices.control_plane
     if chosen:
         _hardware_of(chosen, _option_of(choices))  # fails before the build
+    if choices.coverage:
+        check_language(tests[0].project)
     lines = _build(tests[0].project, plans, sanitize=choices.sanitize)
     needs_default = not (chosen or all(each.hardware for each in plans))
     default = default_board(tests[0].project) if needs_default else ""
@@ -60,6 +64,8 @@ def prepare(
         runs.append(run.Run(steps, test, lines, reporter, note * has_default, findings, costs=costs))
     for each in runs:
         each.check()
+        if choices.coverage:
+            each.measure(choices.coverage, sanitize=choices.sanitize)
     return runs
 
 

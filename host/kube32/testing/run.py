@@ -21,6 +21,7 @@ from kube32.testing.cabled.board_test import BoardTest
 from kube32.testing.cabled.cable import Cabling
 from kube32.testing.cluster import NAME, WORKER, TemporaryCluster
 from kube32.testing.costs import Costs
+from kube32.testing.coverage.measurement import Measurement
 from kube32.testing.history.comparison import first_difference
 from kube32.testing.history.pins import PinHistory
 from kube32.testing.history.record import Record
@@ -75,6 +76,8 @@ class Run:
     """The options that give a simulated node the project's board."""
     _histories: dict[str, PinHistory] = field(default_factory=dict)
     _physical: BoardTest | None = None
+    _coverage: dict[str, str] = field(default_factory=dict)
+    """The variables with which the simulator counts lines."""
 
     def check(self) -> Subject:
         """Reads the projects. Raises UserError if they are faulty, or if a step cannot apply to them."""
@@ -82,6 +85,10 @@ class Run:
         self.subject = subject_of(self._projects, NAME, self.lines)
         self.facts = self.subject.check(self.plan)
         return self.subject
+
+    def measure(self, coverage: Measurement, *, sanitize: bool) -> None:
+        """Has the simulator count the project's lines. Call it after `check`. Raises UserError."""
+        self._coverage = coverage.prepare(self.test.project, self._projects[-1], sanitize=sanitize)
 
     async def everywhere(
         self, board: str, hardware: str, is_alone: bool = False, cabling: Cabling | None = None
@@ -178,6 +185,7 @@ class Run:
     async def _start(self, nodes: TemporaryCluster, side: _Side) -> None:
         if side.name == SIDES[0]:
             nodes.count_costs(self.costs)
+            nodes.count_lines(self._coverage)
         if self.plan.unmocked == FAIL:
             nodes.forbid_unmocked()
         with closing(await nodes.serve_mocks()) if side.needs_mock_server else nullcontext():

@@ -59,7 +59,7 @@ def of_skipped(path: str, data: bytes) -> Iterator[str]:
 
 def of_installed(project: Path, path: str) -> Iterator[str]:
     """A message for each thing that keeps a file in `lib`, or a part of it, from running."""
-    source = loader._read(project / "lib" / path)
+    source = loader.read(project / "lib" / path)
     if error := source.read_error or source.parse_error:
         yield str(error)
         return

@@ -1,4 +1,4 @@
-"""Edits the table of interned strings of a module in MicroPython's .mpy format, version 6."""
+"""Reads a module in MicroPython's .mpy format, version 6, and edits its table of interned strings."""
 
 from collections.abc import Iterator, Mapping
 from io import BytesIO
@@ -6,6 +6,7 @@ from io import BytesIO
 _HEADER_BYTES = 4
 _STR, _BYTES, _TUPLE = 5, 6, 10  # the types of constants; lower ones have no data
 _LONGEST_INTERNED = 255
+_HAS_CHILDREN = 4
 
 
 def _read_number(file: BytesIO) -> int:
@@ -47,6 +48,22 @@ class Module:
             self.names.append(tag if tag & 1 else file.read(tag // 2 + 1)[:-1])
         self._rest = code[file.tell() :]
         self.strings = set(_strings(file, self._constant_count))
+        self._functions = code[file.tell() :]
+
+    @property
+    def file_name(self) -> str:
+        """The name of its source in tracebacks."""
+        name = self.names[0]
+        return name.decode() if isinstance(name, bytes) else ""
+
+    def functions(self) -> Iterator[bytes]:
+        """Yields the bytecode of each function, starting with the module's top level."""
+        file = BytesIO(self._functions)
+        while file.tell() < len(self._functions):
+            tag = _read_number(file)
+            yield file.read(tag >> 3)
+            if tag & _HAS_CHILDREN:
+                _read_number(file)  # their number; they follow
 
     def renamed(self, new_names: Mapping[bytes, bytes]) -> bytes:
         """The module with some names replaced, in every role."""

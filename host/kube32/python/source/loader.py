@@ -109,7 +109,7 @@ def load(
         path, file = pending.popitem()
         if path in sources:
             continue
-        source = sources[path] = _read(file) if file else Source(None)
+        source = sources[path] = read(file) if file else Source(None)
         for node in nodes_of(source.tree, file == main):
             package = path.split("/")[:-1]
             for imported in (*imports_in(node, package), *_computed_imports(node, source, package)):
@@ -165,7 +165,8 @@ def deepest_place(sources: Iterable[Source]) -> Place:
     return place
 
 
-def _read(file: Path) -> Source:
+def read(file: Path) -> Source:
+    """Returns the text and the tree of one file, without resolving its imports."""
     source = Source(file)
     try:
         source.text = _NATIVE.sub("", re.sub(r"\r\n?", "\n", file_at(file).read_text(_SOURCE_BYTES)))

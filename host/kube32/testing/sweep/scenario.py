@@ -58,7 +58,9 @@ class Scenario:
         needs_worker = plan.is_worker or plan.stops_control_plane or len(subject.board_names) > 1
         if needs_worker:
             settings["worker"] = "true"
-        engine = replace(choices, no_simulator=session.side != SIDES[0], sanitize=False, cabling=None)
+        engine = replace(
+            choices, no_simulator=session.side != SIDES[0], sanitize=False, cabling=None, coverage=None
+        )
         setup = [step.data for step in plan.setup if _is_written(step)]
         inputs = [
             Timed(taken.begun_ms, taken.step.data, taken.step.summary, taken.result is None)
