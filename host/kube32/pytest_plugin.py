@@ -33,6 +33,11 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     )
     add("--kube32-no-skips", action="store_true", help="Fail each case that cannot run there.")
     add(
+        "--kube32-coverage",
+        metavar="FILE",
+        help="Write an LCOV file with the lines of C, C++ and Python that the cases execute on the simulator.",
+    )
+    add(
         "--kube32-port",
         default="",
         metavar="PORT",
@@ -79,6 +84,16 @@ def pytest_configure(config: pytest.Config) -> None:
         raise pytest.UsageError("--kube32=board needs --kube32-port, such as --kube32-port=/dev/ttyUSB0")
     elif options.get("numprocesses"):
         raise pytest.UsageError("--kube32=board runs one case at a time: omit -n")
+    if options["kube32_coverage"] is not None:
+        _measure_coverage(config)
+
+
+def _measure_coverage(config: pytest.Config) -> None:
+    from kube32.pytest import coverage
+
+    if "simulator" not in ENGINES[config.option.kube32]:
+        raise pytest.UsageError("--kube32-coverage counts on the simulator: use --kube32=both")
+    config.pluginmanager.register(coverage.Coverage(config), coverage.PLUGIN)
 
 
 def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:

@@ -15,7 +15,7 @@ from kube32.console.errors import UserError
 from kube32.console.findings import Findings
 from kube32.formats.user_files import read_once
 from kube32.model.objects import Obj
-from kube32.pytest import comparing, rehearsal, settings
+from kube32.pytest import comparing, coverage, rehearsal, settings
 from kube32.pytest.bridge import Bridge, Work
 from kube32.testing import preparing
 from kube32.testing.action import Facts, Observation
@@ -185,6 +185,9 @@ class Case:
     def _start_cluster(self, context: contextvars.Context) -> None:
         plan = replace(self._settings.plan, setup=self._setup)
         preparing.remove_earlier_results(self.file, [self._engine])
+        if self._engine == SIDES[0]:
+            measurement = coverage.measurement_for(self._item.config, self.file.project)
+            self._choices = replace(self._choices, coverage=measurement)
         (run,) = context.run(preparing.prepare, [self.file], [plan], self._choices, [], Findings(), Costs())
         run.script = self.bridge.serve
         self._facts = run.facts or self._facts
