@@ -9,6 +9,7 @@
 #include "kube32/generated/api_mqtt.hpp"
 #include "kube32/generated/messages_mqtt.hpp"
 #include "kube32/generated/names.hpp"
+#include "kube32/platform/virtual_time.hpp"
 
 namespace kube32::mqtt {
 
@@ -78,6 +79,11 @@ class Bridge final : public api::Component, public api::EventTap, Listener {
             }
             co_await cluster_.ready();
             sync();
+            if constexpr (platform::has_virtual_time) {
+                if (!follows_devices()) {
+                    co_await changed_.wait();
+                }
+            }
             for (uint32_t ms = 0; ms < contract::resync_ms && !changed_.is_set(); ms += contract::sync_ms) {
                 devices_.poll();
                 if (link_.is_connected() && cluster_.loop.now_ms() >= echo_due_ms_) {
@@ -87,6 +93,13 @@ class Bridge final : public api::Component, public api::EventTap, Listener {
                 co_await async::wait_for(cluster_.loop, changed_, contract::sync_ms);
             }
         }
+    }
+
+    // A test can leave out the Devices: see PODS_ONLY_ANNOTATION in system/virtual_time/__init__.py.
+    [[gnu::always_inline]] bool follows_devices() const {
+        return platform::virtual_time() == nullptr ||
+               !api::annotation(cluster_.get(Kind::Namespace, contract::secret_namespace),
+                                "test.kube32.io/mqtt-pods-only");
     }
 
     std::string status_topic() const { return cat(link_.settings.base, "status"); }
@@ -130,7 +143,9 @@ class Bridge final : public api::Component, public api::EventTap, Listener {
     }
 
     void sync() {
-        devices_.sync();
+        if (follows_devices()) {
+            devices_.sync();
+        }
         Value filters = devices_.filters(), replay;
         pods_.sync(filters, replay);
         link_.subscribe(filters, replay);

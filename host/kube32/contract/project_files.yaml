@@ -127,6 +127,15 @@ test:
                   doc: A request that a mock has received.
                   type: [string, object]
                   fields: {url: {type: string}, method: *method, contains: *texts, headers: *mapping}
+                mqtt:
+                  doc: An MQTT message that the project has published.
+                  type: [string, object]
+                  required: [topic]
+                  fields:
+                    topic: {<<: *text, doc: "A topic, or a filter with + and #."}
+                    payload: {<<: *text, doc: The whole payload.}
+                    contains: {<<: *texts, doc: What the payload must contain.}
+                    format: &payload_format {enum: [text, hex], doc: How the payload is written. The default is text.}
                 peer:
                   doc: A connection, a datagram or bytes that a peer has received.
                   type: [string, object]
@@ -184,6 +193,15 @@ test:
                 file: {type: string}
                 delay: {<<: *duration, doc: "The time until the response, such as 20s."}
                 unreachable: {<<: *flag, doc: Whether every call of this host fails.}
+            mqtt:
+              doc: Sends an MQTT message through the test's broker.
+              type: [string, object]
+              required: [topic]
+              fields:
+                topic: *text
+                payload: *text
+                format: *payload_format
+                retain: {<<: *flag, doc: Whether the broker keeps the message for later subscribers.}
             peer:
               doc: Scripts the server at the other end of a socket.
               required: [address]

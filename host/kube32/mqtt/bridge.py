@@ -12,7 +12,7 @@ from kube32.client.events import EventRecorder
 from kube32.client.tasks import Tasks
 from kube32.contract import NAMES, resource_of, text
 from kube32.contract.mqtt import BOUNDS, WORDS
-from kube32.model.objects import Obj, is_true, metadata_of, name_of, uid_of
+from kube32.model.objects import Obj, annotation, is_true, metadata_of, name_of, uid_of
 from kube32.mqtt.courier import Courier
 from kube32.mqtt.devices import Devices
 from kube32.mqtt.link import Link
@@ -20,6 +20,7 @@ from kube32.mqtt.pods import PREFIX, Pods, subscribes
 from kube32.mqtt.settings import Settings, data_of
 from kube32.net.outside_tls import is_board
 from kube32.store import Change
+from kube32.system import virtual_time
 
 _SECRET = f"{WORDS['secret_namespace']}/{WORDS['secret_name']}"
 
@@ -76,8 +77,8 @@ class Bridge:
                 await self._poll_until_changed()
 
     async def _poll_until_changed(self) -> None:
-        """With a broker, it returns after `resync_ms` at the latest."""
-        if not self._is_active:
+        """While it follows Devices, it returns after `resync_ms` at the latest."""
+        if not (self._is_active and self._follows_devices()):
             await self._changed.wait()
         for _ in range(BOUNDS["resync_ms"] // BOUNDS["sync_ms"]):
             self._devices.poll()
@@ -88,6 +89,12 @@ class Bridge:
                 async with asyncio.timeout(BOUNDS["sync_ms"] / 1000):
                     await self._changed.wait()
                     return
+
+    def _follows_devices(self) -> bool:
+        if virtual_time.current is None:
+            return True
+        namespace = self._courier.get("Namespace", WORDS["secret_namespace"])
+        return not annotation(namespace, virtual_time.PODS_ONLY_ANNOTATION)
 
     def _on_change(self, kind: str, change: Change) -> None:
         """Runs in the thread of the writer."""
@@ -125,7 +132,8 @@ class Bridge:
         return (WORDS["root"] + uid_of(self._courier.get("Namespace", "kube-system"))).replace("-", "")[:23]
 
     def _sync(self) -> None:
-        self._devices.sync()
+        if self._follows_devices():
+            self._devices.sync()
         filters = self._devices.filters()
         replay: list[str] = []
         self._pods.sync(filters, replay)

@@ -17,6 +17,7 @@ _RETURN_CODES = {133: 2, 136: 3, 134: 4, 135: 5}
 _UNSUPPORTED_VERSION = 1
 _KEEPALIVE_TIMEOUT = 141
 _KEEPALIVE_CHECK_S = 1
+_KEEPALIVE_CHECKS = 30  # at most so many in one keep-alive interval
 
 
 class Refused(OSError):
@@ -167,7 +168,8 @@ class Client:
             self._run(self.paho.loop_read)
 
     def _check_keepalive(self) -> None:
-        self._keepalive_check = self._loop.call_later(_KEEPALIVE_CHECK_S, self._check_keepalive)
+        period_s = max(_KEEPALIVE_CHECK_S, self.paho.keepalive / _KEEPALIVE_CHECKS)
+        self._keepalive_check = self._loop.call_later(period_s, self._check_keepalive)
         self._run(self.paho.loop_misc)
 
     def _run(self, step: Callable[[], MQTTErrorCode]) -> None:

@@ -111,6 +111,11 @@ class Action(ABC):
         return ""
 
     @property
+    def mqtt_topic(self) -> str:
+        """The MQTT topic or filter that the step uses. A test with such a step gets a broker before its setup."""
+        return ""
+
+    @property
     def driven_pins(self) -> tuple[int, ...]:
         """The GPIOs whose level the step sets."""
         return ()

@@ -181,6 +181,6 @@ def _steps(node: yaml.Node, section: str, file: Path, folder: Path, errors: Erro
             raise each.place.error(
                 "setup runs before the pod starts, so it accepts only plug, unplug, set, pin, clock and mock steps, "
                 "a send with every, the replies of uart, i2c and spi, a signal with a trigger, "
-                "and a peer without send or reset"
+                "a retained mqtt message, and a peer without send or reset"
             )
     return steps

@@ -14,6 +14,7 @@ from kube32.contract.mqtt import WORDS as MQTT
 from kube32.model.objects import name_of
 from kube32.operations.nodes.joining import invite
 from kube32.operations.source_lines import SourceLines
+from kube32.project import manifests
 from kube32.project.wanted import Wanted
 from kube32.testing import outside, screenshots
 from kube32.testing.action import Facts
@@ -27,6 +28,7 @@ from kube32.testing.history.pins import PinHistory
 from kube32.testing.history.record import Record
 from kube32.testing.plan import FAIL, Plan
 from kube32.testing.reporting import Reporter
+from kube32.testing.rig.messenger import granted_topics
 from kube32.testing.rig.rig import Rig
 from kube32.testing.session import PHYSICAL, Session
 from kube32.testing.steps.plug import Plug
@@ -196,7 +198,7 @@ class Run:
 
     async def _in(self, cluster: Cluster, nodes: TemporaryCluster, side: _Side) -> None:
         cluster = await cluster.checked()
-        # Nodes then take MQTT messages, although the bridge has no address to connect to.
+        # Nodes then take MQTT messages, also if the test gives the bridge no broker to connect to.
         broker = {"namespace": MQTT["secret_namespace"], "name": MQTT["secret_name"]}
         await cluster.client.create("Secret", {"apiVersion": "v1", "kind": "Secret", "metadata": broker})
         if side.node == WORKER:
@@ -249,6 +251,8 @@ class Run:
                     await rig.inputs.plug_devices()
                 for name in boards:
                     await rig.inputs.plug_devices(name)
+                if not (side.name == PHYSICAL and rig.is_control_plane):
+                    await rig.mqtt.start(self._mqtt_topics())
             session = Session(
                 self.plan,
                 subject,
@@ -263,6 +267,14 @@ class Run:
             await self.script(session)
         finally:
             await rig.close()
+
+    def _mqtt_topics(self) -> list[str]:
+        """Returns the topics of the steps and the pods' grants, or [] if the test is known to have no MQTT step."""
+        topics = [topic for step in (*self.plan.setup, *self.plan.steps) if (topic := step.action.mqtt_topic)]
+        if not (topics or self.plan.is_open):
+            return []
+        pods = (manifests.pod_of(obj) for wanted in self._projects for obj in wanted.objects)
+        return [*topics, *granted_topics(filter(None, pods))]
 
     def _compare(self, other: str) -> None:
         journals = [

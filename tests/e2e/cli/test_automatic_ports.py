@@ -4,12 +4,14 @@ import json
 
 import pytest
 
-from tests.conftest import own_port
+from tests.conftest import node_program, own_port
 from tests.e2e.support.home import home as home
 
 
 @pytest.mark.parametrize("control_plane", [(), ("--control-plane", "devkit")], ids=["simulator", "firmware"])
 def test_the_ingress_gives_way(home, control_plane):
+    if control_plane:
+        node_program()  # the user's empty home has no build cache
     address = f"127.0.0.1:{own_port()}"
     home.sim("up", "desk", "--listen", address, *control_plane)
     home.sim("stop")

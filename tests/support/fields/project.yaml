@@ -48,7 +48,7 @@ test.never:
 test.projects:
   folder hardware: testing/neighbors.py:read
 step:
-  advance click clock device encoder i2c mock peer pin plug press pulse request screenshot: testing/steps/kinds.py:READERS
+  advance click clock device encoder i2c mock mqtt peer pin plug press pulse request screenshot: testing/steps/kinds.py:READERS
   power-cut redeploy send set signal sleep spi stays type uart unplug wait: testing/steps/kinds.py:READERS
   migrate restart start-control-plane stop-control-plane: testing/steps/kinds.py:WORDS
   simulator-only: testing/step.py:SIMULATOR_ONLY
@@ -56,10 +56,12 @@ step:
 step.request:
   body compare contains eventually headers method path status: testing/steps/request.py:read
 step.wait:
-  exception exit led log mock peer pin reading spi strip text: testing/steps/wait.py:_CONDITIONS
+  exception exit led log mock mqtt peer pin reading spi strip text: testing/steps/wait.py:_CONDITIONS
   within: testing/steps/wait.py:read
 step.wait.mock:
   contains headers method url: testing/steps/waits/mock.py:read
+step.wait.mqtt:
+  contains format payload topic: testing/steps/waits/mqtt.py:read
 step.wait.peer:
   address format received: testing/steps/waits/peer.py:read
 step.screenshot:
@@ -74,6 +76,8 @@ step.power-cut:
   board for: testing/steps/power_cut.py:read
 step.mock:
   body delay file headers method reason status unreachable url: testing/steps/mock.py:read
+step.mqtt:
+  format payload retain topic: testing/steps/mqtt.py:read
 step.peer:
   address close format greeting refuse replies reset send: testing/steps/peer.py:read
 step.send:

@@ -17,6 +17,11 @@ VARIABLE = "KUBE32_TEST_CLOCK"
 
 STEADY_VARIABLE = "KUBE32_STEADY_CLUSTER"
 """The runner sets this to 1 if the test never stops its control plane and cannot lose one node alone."""
+PODS_ONLY_ANNOTATION = "test.kube32.io/mqtt-pods-only"
+"""While the namespace kube-system has it, the MQTT bridge of a test leaves out the Devices, whose polls are costly.
+
+firmware/src/mqtt/bridge.cpp has the same name.
+"""
 
 _STEADY_S = 10 * 365 * 24 * 3600.0
 

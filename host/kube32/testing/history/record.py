@@ -13,6 +13,7 @@ from pathlib import Path
 
 from kube32.system.virtual_time.protocol import Entry, Kind, entries_in
 from kube32.testing.history.log import STEP, LogHistory
+from kube32.testing.history.messages import Message, MessageHistory, is_reserved
 from kube32.testing.history.pins import PinHistory
 from kube32.testing.history.readings import ReadingHistory
 from kube32.testing.incidents import Incidents
@@ -35,12 +36,14 @@ class Record:
         self.pins = PinHistory(pin_file, time.timeline)
         self.readings = ReadingHistory()
         self.log = LogHistory()
+        self.messages = MessageHistory()
         self.incidents = Incidents()
         self.namespace = "default"
         self.built_in: Collection[str] = ()
         self.stops_at = 0
         """The kinds of entry that the nodes must send at once."""
         self._is_awaited: Callable[[], bool] = lambda: False
+        self._is_message_awaited: Callable[[], bool] = lambda: False
         self._news = asyncio.Event()
         self._runs: defaultdict[str, deque[Line]] = defaultdict(partial(deque, maxlen=_RUN_LINES))
         """The last lines of each pod since its last exit."""
@@ -49,17 +52,26 @@ class Record:
         """Attributes all that follows to the step with this title."""
         self.update()
         self.pins.step = self.incidents.step = step
-        self.log.add(STEP, self.time.unix_us_at(self.time.node_ms), step)
+        self.note(step)
+
+    def note(self, text: str) -> None:
+        """Adds a line of the test's own to the log."""
+        self.log.add(STEP, self.time.unix_us_at(self.time.node_ms), text)
+
+    def label(self, test_ms: int) -> str:
+        """Returns how a report shows a time of the test."""
+        return self.time.timeline.label(test_ms) if self.time.is_virtual else f"{test_ms / 1000:.3f} s"
 
     def update(self) -> None:
         """Reads the pin changes until now."""
         self.pins.update(self.time.node_ms)
 
     def note_stop(self) -> None:
-        """Records that the nodes are about to stop. A later step no longer finds the log lines until now."""
+        """Records that the nodes are about to stop. A later step no longer finds the earlier lines and messages."""
         self.pins.open_all(self.time.node_ms)
         self.readings.end_all(self.time.test_ms)
         self.log.first_searched = len(self.log.lines)
+        self.messages.first_searched = len(self.messages.all)
         self._runs.clear()
 
     def note_stop_of(self, board: str, devices: Collection[str]) -> None:
@@ -79,6 +91,24 @@ class Record:
             yield
         finally:
             self.stops_at, self._is_awaited = 0, lambda: False
+
+    @contextmanager
+    def awaiting_message(self, is_awaited: Callable[[], bool]) -> Iterator[None]:
+        """Meanwhile, `rest` ends at the first MQTT message after which `is_awaited` returns true."""
+        self._is_message_awaited = is_awaited
+        try:
+            yield
+        finally:
+            self._is_message_awaited = lambda: False
+
+    def add_message(self, topic: str, payload: bytes, is_retained: bool) -> None:
+        """Adds an MQTT message that the cluster has just published. The log gets only those of pods."""
+        message = Message(self.time.test_ms, topic, payload, is_retained)
+        self.messages.all.append(message)
+        if not is_reserved(topic):
+            self.note(f"MQTT from the project: {message}")
+        if self._is_message_awaited():
+            self._news.set()
 
     async def rest(self, seconds: float) -> None:
         """Lets time pass. It returns early after an exception, an exit or an awaited entry."""

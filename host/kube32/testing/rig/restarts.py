@@ -17,6 +17,7 @@ from kube32.testing.incidents import Period
 from kube32.testing.not_yet import NotYet
 from kube32.testing.rig.context import STARTS_S, Context
 from kube32.testing.rig.inputs import Inputs
+from kube32.testing.rig.messenger import Messenger
 from kube32.testing.rig.models import Models
 from kube32.testing.rig.workload import Workload
 
@@ -31,6 +32,7 @@ class Restarts:
         inputs: Inputs,
         clients: Clients,
         models: Models,
+        mqtt: Messenger,
         neighbors: Sequence[str],
         started: Callable[[], Awaitable[Obj]],
     ) -> None:
@@ -40,6 +42,7 @@ class Restarts:
         self._inputs = inputs
         self._clients = clients
         self._models = models
+        self._mqtt = mqtt
         self._neighbors = neighbors
         self._started = started
 
@@ -63,6 +66,7 @@ class Restarts:
                 await self._test.nodes.restart(power_cut=power_cut, outage_s=outage_ms / 1000)
                 self._clients.close()
                 await self._test.until(self._reach_boards, STARTS_S)
+                await self._mqtt.until_connected()
                 await self._inputs.restore()
                 await self._models.catch_up(self._time.test_ms + outage_ms)
             if self._inputs.has_parts and self._inputs.is_physical:
@@ -108,6 +112,7 @@ class Restarts:
             await self._test.nodes.start_node(NAME)
         await self._test.bypass.close()
         await self._test.until(self._reach_boards, STARTS_S)
+        await self._mqtt.check_retained()
 
     async def nodes_beside(self, pod: Obj) -> list[str]:
         """Returns all nodes but that of the pod, or without one the tested board."""

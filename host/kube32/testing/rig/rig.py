@@ -27,6 +27,7 @@ from kube32.testing.rig import screen
 from kube32.testing.rig.context import STARTS_S, Context
 from kube32.testing.rig.devices import Devices
 from kube32.testing.rig.inputs import Inputs
+from kube32.testing.rig.messenger import Messenger
 from kube32.testing.rig.models import Models
 from kube32.testing.rig.own_logs import OwnLogs
 from kube32.testing.rig.restarts import Restarts
@@ -102,8 +103,16 @@ class Rig:
         self.devices = Devices(test, self.homes)
         self.inputs = Inputs(test, self.devices, self.stand_ins)
         self.models = Models(self.time)
+        self.mqtt = Messenger(test)
         self.restarts = Restarts(
-            test, self.workload, self.inputs, self.clients, self.models, self.neighbors, self.started
+            test,
+            self.workload,
+            self.inputs,
+            self.clients,
+            self.models,
+            self.mqtt,
+            self.neighbors,
+            self.started,
         )
         self.pulses = Pulses(record)
         self.virtual = None
@@ -135,6 +144,10 @@ class Rig:
         """Whether the tested board is its own control plane."""
         return self.node == NAME
 
+    @property
+    def is_control_plane_stopped(self) -> bool:
+        return self._bypass.kubelet is not None
+
     def begin(self, title: str, later: Later) -> None:
         """Starts the step to which all that happens is attributed from now on. It and those after it expect `later`."""
         self.record.begin(title)
@@ -146,6 +159,7 @@ class Rig:
         self.models.close()
         if self.parts:
             self.parts.close()
+        self.mqtt.close()
         self.peers.close()
         self.clients.close()
         await self.inputs.close()
@@ -161,6 +175,7 @@ class Rig:
             await self.until(partial(self.devices.rules_run, self.name), STARTS_S)
         for node in self.rules.keys() - {self.node}:
             await self.until(partial(self.devices.rules_run, self.rules[node]), STARTS_S)
+        await self.mqtt.check_retained()
         self.has_deployed = True
         return pod
 

@@ -9,7 +9,7 @@ import yaml
 
 from kube32.formats.yaml_io.nodes import error_at
 from kube32.testing.conditions import length_ms
-from kube32.testing.steps.waits import board, incident, log, mock, peer, pin, reading
+from kube32.testing.steps.waits import board, incident, log, mock, mqtt, peer, pin, reading
 from kube32.testing.steps.waits.base import Wait
 from kube32.testing.written import entries
 
@@ -22,6 +22,7 @@ _CONDITIONS: dict[str, Callable[[yaml.Node], tuple[str, Wait]]] = {
     "log": log.read,
     "reading": reading.read,
     "mock": mock.read,
+    "mqtt": mqtt.read,
     "peer": peer.read,
     "exception": incident.read_exception,
     "exit": incident.read_exit,
