@@ -77,6 +77,11 @@ class Case:
             raise RuntimeError("the cluster of this case has not started")
         return self._run.sessions[self._engine]
 
+    @property
+    def is_worker(self) -> bool:
+        """Whether the tested board is a worker, with its control plane on this computer."""
+        return self._settings.plan.is_worker
+
     def call[T](self, work: Work[T]) -> T:
         """Has the session do something that is no step. Raises StepFailed."""
         __tracebackhide__ = True

@@ -8,6 +8,7 @@ from typing import Any, NamedTuple
 
 from kube32.console.errors import UserError
 from kube32.console.findings import Place
+from kube32.formats.mqtt_filters import is_filter
 from kube32.model.devices import readings_of
 from kube32.operations.board.pin_conditions import FULL_DUTY, PinCondition, driven_duty
 from kube32.pytest.case import Case
@@ -23,6 +24,7 @@ from kube32.testing.rig.workload import Response
 from kube32.testing.session import Session
 from kube32.testing.step import Step
 from kube32.testing.steps.attach import Attach, Detach
+from kube32.testing.steps.mqtt import NO_BROKER
 
 type Duration = str | float | timedelta
 """A text such as "1h30m", or a number of seconds."""
@@ -43,6 +45,19 @@ class LogLine(NamedTuple):
     time: float
     pod: str
     text: str
+
+
+class MqttMessage(NamedTuple):
+    """`time` is as Project.now."""
+
+    time: float
+    topic: str
+    payload: bytes
+
+    @property
+    def text(self) -> str:
+        """The payload as UTF-8."""
+        return self.payload.decode()
 
 
 class Project:
@@ -118,6 +133,12 @@ class Project:
         response = self._take({"request": {"path": path, **fields}})
         assert isinstance(response, Response)
         return response
+
+    def publish(self, topic: str, payload: str | bytes = "", *, retain: bool = False) -> None:
+        """Sends an MQTT message through the test's broker. It fails if nothing subscribes to the topic."""
+        __tracebackhide__ = True
+        written_as = "hex" if isinstance(payload, bytes | bytearray) else "text"
+        self._take({"mqtt": {"topic": topic, "payload": payload, "format": written_as, "retain": retain}})
 
     def restart(self) -> None:
         """Stops the nodes gracefully, and starts them again."""
@@ -236,6 +257,19 @@ class Project:
         return [
             LogLine(rig.time.test_ms_of(line.unix_us / 1e6) / 1000, pod, line.text) for pod, line in lines
         ]
+
+    def messages(self, topic_filter: str = "#") -> list[MqttMessage]:
+        """Returns all MQTT messages that the project has published on the matching topics. It consumes none."""
+        __tracebackhide__ = True
+        if not (isinstance(topic_filter, str) and is_filter(topic_filter)):
+            raise ValueError(f'{topic_filter!r} is no topic filter, such as "brew/status" or "brew/#"')
+        rig = self._case.session.rig
+        if not self._case.is_worker and NO_BROKER not in self._case.not_on_cable:
+            self._case.not_on_cable.append(NO_BROKER)
+        if not rig.mqtt.follows(topic_filter):
+            self._case.call(lambda _: rig.mqtt.start([topic_filter]))
+        found = rig.record.messages.on(topic_filter)
+        return [MqttMessage(message.at_ms / 1000, message.topic, message.payload) for message in found]
 
     def _take(self, data: written.Data) -> object:
         __tracebackhide__ = True

@@ -1,7 +1,12 @@
 """A test sends and expects MQTT messages, on the simulator and on the firmware."""
 
+import os
+import subprocess
+import sys
+
 import pytest
 
+from tests.e2e.support.devkit import devkit_program
 from tests.e2e.virtual_time.running import BOTH, history, passes, pulses, run_test, write
 
 WORKER = ("--board", "devkit")
@@ -58,6 +63,33 @@ steps:
   - power-cut
   - wait: {mqtt: {topic: kube32/test/status, payload: offline}}
 """
+CASES = """
+import pytest
+from kube32.pytest import MqttMessage, StepFailed
+
+
+def test_messages(project):
+    project.publish("shed/mode/set", "eco", retain=True)
+    project.advance("31s")
+    counts = project.messages("shed/count")
+    assert [message.text for message in counts] == [f"number {n} of many" for n in (1, 2, 3)]
+    assert counts[2].time - counts[1].time == 10
+    sent_at = project.now
+    project.publish("shed/raw/set", b"\\xff")
+    project.wait(mqtt={"topic": "shed/echo/+", "payload": "eco"})
+    project.wait(mqtt="shed/echo/+")
+    assert project.messages()[-1] == MqttMessage(sent_at, "shed/echo/raw", b"\\xff")
+    with pytest.raises(StepFailed, match="nothing subscribes to barn"):
+        project.publish("barn")
+    with pytest.raises(ValueError, match="no topic filter"):
+        project.messages("#/x")
+
+    state = "kube32/test/default/lamp/state"
+    assert '"on":false' in project.messages(state)[-1].text
+    project.publish("kube32/test/default/lamp/set", "on")
+    project.wait(lambda: '"on":true' in project.messages(state)[-1].text)
+    assert project.pin(15) == 1
+"""
 
 
 def messages(folder, side):
@@ -83,6 +115,25 @@ def test_messages_pass_in_real_time(tmp_path):
 
 def test_devices_have_their_topics(tmp_path):
     passes(write(tmp_path / "lamp", devices_yaml=LAMP, test_yaml=DEVICE_TOPICS), *BOTH)
+
+
+def test_a_pytest_case_publishes_and_reads_messages(tmp_path):
+    devkit_program()
+    folder = write(tmp_path / "shed", main_py=PROGRAM, devices_yaml=LAMP)
+    write(folder / "tests", cases_py=CASES)
+    environment = {name: value for name, value in os.environ.items() if name != "KUBE32_K32NODE"}
+    environment["PYTEST_DISABLE_PLUGIN_AUTOLOAD"] = "1"
+    command = [
+        sys.executable,
+        "-m",
+        "pytest",
+        "-p",
+        "kube32.pytest_plugin",
+        "tests/cases.py",
+        "--kube32=both",
+    ]
+    done = subprocess.run(command, cwd=folder, capture_output=True, text=True, env=environment)
+    assert done.returncode == 0 and "2 passed" in done.stdout, done.stdout + done.stderr
 
 
 def test_a_retained_message_waits_for_a_stopped_control_plane(tmp_path):

@@ -66,6 +66,17 @@ async def test_each_subscription_replays_the_last_retained_messages(parties):
     assert parties.received == [("a", b"new", True), ("a", b"new", True), ("c", b"live", False)]
 
 
+async def test_a_deferred_replay_is_sent_once(parties):
+    for topic in "abc":
+        parties.broker.publish(topic, b"1", True)
+    client = await parties.connect()
+    with parties.broker.deferring_replays(lambda topic: topic != "b"):
+        await client.subscribe([("a", 0), ("b", 0)])
+        await client.subscribe([("a", 0)])
+    await parties.flush(client)
+    assert parties.received == [("b", b"1", True), ("a", b"1", False)]
+
+
 @pytest.mark.parametrize("end", ["abort", "disconnect", "replace"])
 async def test_only_a_disconnect_discards_the_last_will(parties, end):
     client = await parties.connect()

@@ -5,8 +5,8 @@ messages and the last will.
 """
 
 import asyncio
-from collections.abc import Callable
-from contextlib import suppress
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, suppress
 from enum import IntEnum
 from io import BytesIO
 
@@ -59,6 +59,8 @@ class Broker:
     def __init__(self, on_message: Callable[[str, bytes, bool], None]) -> None:
         self._on_message = on_message
         self._retained: dict[str, bytes] = {}
+        self._is_deferred: Callable[[str], bool] = lambda _: False
+        self._deferred: set[str] = set()
         self._client: _Client | None = None
         self._server: asyncio.Server | None = None
 
@@ -91,6 +93,19 @@ class Broker:
             self._retained.pop(topic, None)
         if self._client and self.is_subscribed(topic):
             self._client.deliver(topic, payload, is_replay=False)
+
+    @contextmanager
+    def deferring_replays(self, is_deferred: Callable[[str], bool]) -> Iterator[None]:
+        """Meanwhile, a subscription gets no retained message on these topics. At the end, each is sent once, as new."""
+        self._is_deferred = is_deferred
+        try:
+            yield
+        finally:
+            self._is_deferred = lambda _: False
+            deferred, self._deferred = self._deferred, set()
+        for topic, payload in self._retained.items():
+            if topic in deferred:
+                self.publish(topic, payload, False)
 
     async def _serve(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         client = _Client(writer)
@@ -154,7 +169,11 @@ class Broker:
         client.filters.update(patterns)
         client.send(_Type.SUBACK, packet_id + bytes(len(patterns)))
         for topic, payload in self._retained.items():
-            if any(covers(pattern, topic) for pattern in patterns):
+            if not any(covers(pattern, topic) for pattern in patterns):
+                continue
+            if self._is_deferred(topic):
+                self._deferred.add(topic)
+            else:
                 client.deliver(topic, payload, is_replay=True)
 
     def _accept(self, topic: str, payload: bytes, is_retained: bool) -> None:

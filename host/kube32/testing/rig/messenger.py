@@ -2,11 +2,12 @@
 
 import asyncio
 import base64
-from collections.abc import Collection, Iterable
+from collections.abc import AsyncIterator, Collection, Iterable
+from contextlib import asynccontextmanager
 from functools import partial
 
 from kube32.console.errors import UserError
-from kube32.contract import NAMES
+from kube32.contract import CONSTANTS, NAMES
 from kube32.contract.mqtt import BOUNDS, STATUS_PATH, WORDS
 from kube32.formats.mqtt_filters import is_filter
 from kube32.model.objects import Obj, annotation
@@ -42,7 +43,7 @@ class Messenger:
         self._client = test.cluster.client
         self._record = test.nodes.record
         self._broker = Broker(self._record.add_message)
-        self._is_started = self._has_devices = False
+        self._is_started = self._has_devices = self._has_retained = False
         self._unheard: list[str] = []
         """The topics of retained messages to which nothing has subscribed yet."""
 
@@ -87,6 +88,21 @@ class Messenger:
             await self._test.until(self._check_connected, STARTS_S)
             await asyncio.sleep(BOUNDS["announce_ms"] / 1000)
 
+    @asynccontextmanager
+    async def restarting(self) -> AsyncIterator[None]:
+        """Wraps a restart of all nodes, after which their containers start at the next whole second.
+
+        The control plane requests a pod's retained messages when it connects, and again when that pod restarts. Whether
+        the first copy arrives depends on the computer's speed, so in virtual time the pod gets one copy at the end.
+        """
+        if not (self._has_retained and self._record.time.is_virtual):
+            yield
+            return
+        with self._broker.deferring_replays(lambda topic: not is_reserved(topic)):
+            yield
+            await asyncio.sleep(CONSTANTS.virtual_start_step_ms / 1000)
+            await self._let_deliver()
+
     async def send(self, topic: str, payload: bytes, *, is_retained: bool) -> None:
         """Waits for a subscriber, and sends a message. It fails if the control plane drops that message."""
         await self.start([topic])
@@ -116,6 +132,7 @@ class Messenger:
     def _publish(self, topic: str, payload: bytes, is_retained: bool) -> None:
         message = Message(self._record.time.test_ms, topic, payload, is_retained)
         self._record.note(f"MQTT from the test: {message}")
+        self._has_retained |= is_retained
         self._broker.publish(topic, payload, is_retained)
 
     async def _let_deliver(self) -> None:

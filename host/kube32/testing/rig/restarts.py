@@ -62,7 +62,7 @@ class Restarts:
             others = await self.nodes_beside(await self._started())
             await self._cordon(others, True)
             stopped_s = self._time.unix_s()
-            async with self._models.lock, self._time.starting(outage_ms):
+            async with self._mqtt.restarting(), self._models.lock, self._time.starting(outage_ms):
                 await self._test.nodes.restart(power_cut=power_cut, outage_s=outage_ms / 1000)
                 self._clients.close()
                 await self._test.until(self._reach_boards, STARTS_S)
