@@ -27,7 +27,7 @@ def test_home(project, count):
 """,
 }
 RULES = {
-    "devices.yaml": "devices:\n  lamp: {driver: relay, pins: {pin: 15}}\n",
+    "devices.yaml": "devices:\n  lamp: {driver: switch, pins: {pin: 15}}\n",
     "test_lamp.py": "def test_lamp(project):\n    project.advance('1s')\n",
 }
 

@@ -23,7 +23,7 @@ def refusal(folder, *options):
     ("files", "cause"),
     [
         (
-            {"devices.yaml": "devices:\n  lamp: {driver: relay, pins: {pin: 15}}\n"},
+            {"devices.yaml": "devices:\n  lamp: {driver: switch, pins: {pin: 15}}\n"},
             "it has no program and no driver in Python",
         ),
         ({"main.zig": ""}, "its program is in Zig"),

@@ -12,7 +12,6 @@ from pathlib import Path
 
 from kube32.console.errors import UserError
 from kube32.model.objects import name_of
-from kube32.model.workloads import KINDS
 from kube32.project.wanted import Wanted
 from kube32.python import runtime
 from kube32.python.packing import mpy
@@ -21,7 +20,6 @@ from kube32.python.source import loader
 from kube32.testing.coverage.slots import Site, Slots
 from kube32.wasm.coverage.micropython import prelude_of
 
-_PLURALS = {kind: plural for plural, kind in KINDS.items()}
 _OTHER_FOLDERS = (".*", "build", "test", "tests", "typings", "node_modules")
 _TEST_FILES = (".*", "conftest.py", "test_*.py", "*_test.py")
 _EXITS = ast.Return | ast.Raise | ast.Break | ast.Continue
@@ -33,7 +31,7 @@ def add_sites(folder: Path, project: Wanted, slots: Slots) -> dict[str, dict[str
     pairs: dict[Path, list[tuple[int, int]]] = {}
     workloads: dict[str, dict[str, list[tuple[int, int]]]] = {}
     for obj, program in project.python_programs:
-        files = workloads.setdefault(f"{_PLURALS[obj['kind']]}/{name_of(obj)}", {})
+        files = workloads.setdefault(f"{obj['kind'].lower()}s/{name_of(obj)}", {})
         for name, file, module in _modules_of(program):
             if file not in pairs:
                 pairs[file] = _add_file(file, module, slots)
