@@ -11,6 +11,7 @@ from kube32.sdk.languages import LANGUAGES
 
 _DEPLOYABLE = re.compile(r"^(?:kind|rules|devices):", re.MULTILINE)
 _APPLIED_SEPARATELY = re.compile(r"^#.*\b(?:kubectl|kube32-cli rules) apply\b", re.MULTILINE)
+_OF_PYTEST = re.compile(r"test_.*|.*_test|conftest")
 
 
 def warnings(files: ProjectFiles, used: set[Path]) -> list[Finding]:
@@ -49,6 +50,6 @@ def _cause(files: ProjectFiles, file: Path) -> str:
         own = LANGUAGES[files.language]
         others = {mark for kind in LANGUAGES.values() if kind != own for mark in kind.marks}
         return f"the project's program is in {own.title}" if file.name in others else ""
-    if file.suffix != ".py" or files.value("program") == "none":
+    if file.suffix != ".py" or _OF_PYTEST.fullmatch(file.stem) or files.value("program") == "none":
         return ""
     return "no program or driver imports this code"

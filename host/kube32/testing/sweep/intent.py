@@ -128,7 +128,7 @@ def leeway_of(subject: Subject) -> Leeway:
     """A program's own period is unknown, and rules across boards must find each other again."""
     sensors = [each for each in subject.devices.values() if spec_of(each)["driver"] not in _WITHOUT_SENSOR]
     intervals = [spec_of(each).get("intervalMs") or driver_of(each)["interval_ms"] for each in sensors]
-    interval_ms = max(intervals, default=0)
+    interval_ms = max(intervals, default=0) // 1000 * 1000
     has_program = any(project.program for project in subject._projects)
     settle_ms = _SETTLE_MS + 2 * interval_ms + _LEASE_MS * (has_program or len(subject.board_names) > 1)
     return Leeway(settle_ms, settle_ms + max(_LEASE_MS, 5 * interval_ms), has_program)

@@ -2,6 +2,7 @@
 
 from collections.abc import Hashable, Iterator, Sequence
 from dataclasses import dataclass
+from itertools import zip_longest
 from typing import NamedTuple
 
 from kube32.testing.steps.control_plane import START, STOP
@@ -83,29 +84,29 @@ def _candidates(
     """Yields each moment with its cause: the deployment, an input, or a change that a timer or a model has made."""
     inputs, settle_ms = scenario.inputs, leeway.settle_ms
     later = duration_text(settle_ms)
-    own = [(-1, base.deployed_ms, "the deployment")]
-    own += [
-        (index, base.steps[index].ended_ms, f"`{each.summary}`")
-        for index, each in enumerate(inputs)
-        if not each.is_of_model
-    ]
-    for number, (index, ended_ms, words) in enumerate(own):
-        next_ms = inputs[own[number + 1][0]].at_ms if own[number + 1 :] else base.end_ms
-        begun_ms = inputs[index].at_ms if index >= 0 else 0
-        between = [edge for edge in edges if begun_ms <= edge.at_ms <= next_ms]
-        kind = inputs[index].kind if index >= 0 else ""
-        reactions = {edge.output: edge for edge in reversed(between) if edge.at_ms <= ended_ms + settle_ms}
-        is_brief = next_ms - ended_ms < _SAME_MOMENT_MS and own[number + 1 :]
-        if kind not in _FAULTS and (reactions or not (is_brief or kind in _QUESTIONS)):
+    own = [-1, *(index for index, each in enumerate(inputs) if not each.is_of_model)]
+    for index, following in zip_longest(own, own[1:]):
+        cause = inputs[index] if index >= 0 else Timed(0, {"": None})
+        ended_ms = base.steps[index].ended_ms if index >= 0 else base.deployed_ms
+        words = f"`{cause.summary}`" if index >= 0 else "the deployment"
+        end = Timed(base.end_ms, {"": None}) if following is None else inputs[following]
+        between = [edge for edge in edges if _follows(edge, cause) and not _follows(edge, end)]
+        soon = [edge for edge in between if edge.at_ms <= ended_ms + settle_ms]
+        reactions = {edge.output: edge for edge in reversed(soon)}
+        is_brief = following is not None and end.at_ms - ended_ms < _SAME_MOMENT_MS
+        if cause.kind not in _FAULTS and (reactions or not (is_brief or cause.kind in _QUESTIONS)):
             at_ms = ended_ms + settle_ms
-            yield (
-                words,
-                Moment(at_ms, _count_until(inputs, min(at_ms, next_ms - 1), index), f"{later} after {words}"),
-            )
+            yield words, Moment(at_ms, _count_until(inputs, at_ms, index), f"{later} after {words}")
+        expected = soon if cause.kind in _FAULTS else () if cause.kind == "clock" else reactions.values()
         for edge in between:
-            is_reaction = reactions.get(edge.output) is edge and kind != "clock"
-            if not (is_reaction or (kind in _FAULTS and edge.at_ms <= ended_ms + settle_ms)):
+            if edge not in expected:
                 yield from _around(edge, inputs, index, edges, settle_ms)
+
+
+def _follows(edge: _Edge, timed: Timed) -> bool:
+    """At one instant, a command comes before the change of its output, and a wait's change before the next input."""
+    is_commanded = str(timed.step.get("device")).split()[0] == edge.output
+    return edge.at_ms > timed.at_ms or (edge.at_ms == timed.at_ms and (is_commanded or timed.kind in _FAULTS))
 
 
 def _around(

@@ -53,7 +53,8 @@ class Scenario:
     def of(cls, session: Session, choices: Choices, journal: Sequence[Taken], end_ms: int, name: str) -> Self:
         """A test with several boards gets a control plane of its own, so that each can fail by itself."""
         plan, subject, folder = session.plan, session.subject, session.reporter.test.project
-        settings = plan.settings | {"hardware": plan.hardware, "timeout": f"{plan.timeout_s:g}"}
+        settings = plan.settings | {"hardware": choices.board or choices.control_plane or plan.hardware}
+        settings |= {"timeout": f"{choices.timeout_s:g}"} if choices.timeout_s else {}
         settings.pop("worker", None)
         needs_worker = plan.is_worker or plan.stops_control_plane or len(subject.board_names) > 1
         if needs_worker:

@@ -68,10 +68,8 @@ class Sweep:
             print(f"{SIDE:10} {self._total} trials on {self._workers} cores", file=sys.stderr, flush=True)
             await asyncio.gather(*(self._work(pending) for _ in range(self._workers)))
             self.left_out = Counter(trial.kind for _, trial in pending)
-        except BaseException:
+        finally:
             self._pool.terminate_workers()
-            raise
-        self._pool.shutdown()
         return [result for each in subjects for result in self._report(each)]
 
     def summary(self) -> list[str]:
@@ -138,21 +136,17 @@ class Sweep:
             print(f"{SIDE:10} {done}", file=sys.stderr, flush=True)
 
     def _report(self, subject: _Subject) -> list[Result]:
-        """Of the findings with the same output, breach and fault, it reports the earliest."""
+        """Of the findings with the same output, breach and kind of fault, it reports the earliest."""
         name = subject.scenario.name
         groups: dict[Hashable, list[tuple[Trial, Finding | None, Outcome]]] = {}
         for row in sorted(subject.found, key=lambda row: (row[0].schedule.moment.at_ms, row[0].words)):
             trial, finding, _ = row
-            groups.setdefault((trial.words, finding and (finding.output.name, finding.breach)), []).append(
-                row
-            )
+            groups.setdefault((trial.kind, finding and (finding.output.name, finding.breach)), []).append(row)
         results, files = [], set[Path]()
         for (trial, finding, outcome), *similar in groups.values():
             file = findings.write(subject.scenario, trial, finding, outcome, files)
             files.add(file)
-            others = f" It happens at {len(similar)} later moment{'s' * (len(similar) > 1)} too." * bool(
-                similar
-            )
+            others = f" {len(similar) + 1} trials have found it." * bool(similar)
             lines = [
                 findings.sentence(trial, finding, outcome),
                 f"{os.path.relpath(file)} repeats it.{others}",
