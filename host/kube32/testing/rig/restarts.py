@@ -21,6 +21,9 @@ from kube32.testing.rig.messenger import Messenger
 from kube32.testing.rig.models import Models
 from kube32.testing.rig.workload import Workload
 
+BOOT_MS = 30_000
+"""The virtual time that one node takes to start."""
+
 
 class Restarts:
     """`neighbors` are the boards beside the tested one. `started` waits until the project runs, and returns its pod."""
@@ -84,7 +87,7 @@ class Restarts:
                 test.nodes.record.note_stop_of(TESTED if is_tested else node, self._inputs.devices_on(node))
                 await test.nodes.cut(node)
                 await asyncio.sleep(outage_ms / 1000)
-                async with self._time.booting(holds_pods=True):
+                async with self._time.taking(BOOT_MS, holds_pods=True):
                     await test.nodes.start_node(node)
                     if is_tested:
                         self._clients.close()
@@ -108,7 +111,7 @@ class Restarts:
         )
 
     async def start_control_plane(self) -> None:
-        async with self._time.booting():
+        async with self._time.taking(BOOT_MS):
             await self._test.nodes.start_node(NAME)
         await self._test.bypass.close()
         await self._test.until(self._reach_boards, STARTS_S)

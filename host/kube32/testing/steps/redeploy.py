@@ -18,6 +18,7 @@ if TYPE_CHECKING:
 
 PROGRAM, RULES = "program", "rules"
 _STOPS_S = 60
+_PAUSE_MS = 2000  # a board takes about as long to replace a pod
 
 
 @dataclass(frozen=True, slots=True)
@@ -32,11 +33,8 @@ class Redeploy(Action):
         await rig.started()
         pods = await self._pods(rig)
         async with rig.restarts.disrupting():
-            for pod in pods:
-                await rig.cluster.client.delete("Pod", name_of(pod), rig.cluster.namespace, uid=uid_of(pod))
-            rig.inputs.note_new_drivers()
-            for pod in pods:
-                await rig.until(partial(_check_gone, rig, pod), _STOPS_S)
+            async with rig.time.taking(_PAUSE_MS, holds_pods=True):
+                await _stop(rig, pods)
             if not all(map(controller_of, pods)):
                 await rig.send(rig.cluster)
             await rig.started()
@@ -63,6 +61,14 @@ class Redeploy(Action):
             if name not in (PROGRAM, RULES):
                 return facts.unknown_device(name) or f"name the whole Device instead of {name}"
         return problem_while_stopped("redeploy", facts)
+
+
+async def _stop(rig: Rig, pods: list[Obj]) -> None:
+    for pod in pods:
+        await rig.cluster.client.delete("Pod", name_of(pod), rig.cluster.namespace, uid=uid_of(pod))
+    rig.inputs.note_new_drivers()
+    for pod in pods:
+        await rig.until(partial(_check_gone, rig, pod), _STOPS_S)
 
 
 async def _check_gone(rig: Rig, pod: Obj) -> None:

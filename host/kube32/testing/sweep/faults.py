@@ -11,12 +11,12 @@ from kube32.model.objects import spec_of
 from kube32.operations.board.actions import PART_FILES
 from kube32.rules.model import RuleSet
 from kube32.testing.cluster import NAME
+from kube32.testing.rig.restarts import BOOT_MS
 from kube32.testing.steps.control_plane import START, STOP
 from kube32.testing.steps.redeploy import PROGRAM, RULES
 from kube32.testing.sweep.moments import Schedule
 from kube32.testing.sweep.replay import Outcome
 from kube32.testing.sweep.scenario import Scenario, Timed
-from kube32.testing.timing.virtual import BOOT_MS
 from kube32.testing.written import Data, duration_text
 
 _CUT = "5s"

@@ -71,8 +71,8 @@ class RealTime:
         self.hold_file.unlink()
 
     @asynccontextmanager
-    async def booting(self, *, holds_pods: bool = False) -> AsyncIterator[None]:
-        """Entered while one node starts and the others run. Only virtual time can hold the pods meanwhile."""
+    async def taking(self, length_ms: int, *, holds_pods: bool = False) -> AsyncIterator[None]:
+        """Entered while a node or a pod starts and the others run. Only virtual time fixes how long that takes."""
         yield
 
     async def align(self, *, after_start: bool) -> None:

@@ -12,8 +12,6 @@ from kube32.testing.timing.meeting import Meeting
 from kube32.testing.timing.real import RealTime
 from kube32.testing.timing.timeline import next_start_ms
 
-BOOT_MS = 30_000
-
 
 class VirtualTime(RealTime):
     """The steps of each cluster run on a thread of their own, whose event loop follows that cluster's clock."""
@@ -132,12 +130,12 @@ class VirtualTime(RealTime):
 
     @override
     @asynccontextmanager
-    async def booting(self, *, holds_pods: bool = False) -> AsyncIterator[None]:
-        """It takes a fixed time, although a process starts at the computer's pace."""
+    async def taking(self, length_ms: int, *, holds_pods: bool = False) -> AsyncIterator[None]:
+        """It takes that time or a multiple of it, although a process starts at the computer's pace."""
         begun_ms = self.test_ms
         self.conductor.holds_pods = holds_pods
         yield
-        await self._sleep_ms((begun_ms - self.test_ms) % BOOT_MS)
+        await self._sleep_ms(length_ms - (self.test_ms - begun_ms) % length_ms)
         self.conductor.holds_pods = False
 
     @override
