@@ -67,7 +67,8 @@ def read(node: yaml.Node, _: Path) -> tuple[str, Publish]:
 
 def read_fields(node: yaml.Node, known: tuple[str, ...]) -> dict[str, yaml.Node]:
     """Returns the fields of a mapping with a topic. A scalar stands for the topic alone. Raises TextError."""
-    given = {"topic": node} if isinstance(node, yaml.ScalarNode) else fields.mapping(node, "mqtt", known)
+    is_short = isinstance(node, yaml.ScalarNode)
+    given = {"topic": node} if is_short else fields.mapping(node, "mqtt", known)
     if "topic" not in given:
         raise error_at(node, "mqtt needs a topic, such as {topic: home/door, payload: open}")
     if "format" in given and not given.keys() & {"payload", "contains"}:
