@@ -24,3 +24,11 @@ def test_the_cases_pass_on_both_engines(project, cases, tmp_path):
     devkit_program()
     done = run_cases(project, tmp_path, "cases.py", "--kube32=both", "--kube32-no-skips")
     assert done.returncode == 0 and f"{2 * cases} passed" in done.stdout, done.stdout + done.stderr
+
+
+def test_the_sweep_replays_a_part(tmp_path):
+    devkit_program()
+    done = run_cases("doser", tmp_path, "cases.py", "--kube32=firmware")
+    findings = [file.read_text() for file in (tmp_path / "doser").rglob("*.yaml")]
+    assert done.returncode == 1 and findings, done.stdout + done.stderr
+    assert all("address: 32" in finding for finding in findings)

@@ -5,7 +5,8 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import NamedTuple, Self
 
-from kube32.testing import preparing
+from kube32.console.findings import Place
+from kube32.testing import preparing, written
 from kube32.testing.fault_settings import FaultSettings
 from kube32.testing.preparing import Choices
 from kube32.testing.run import SIDES
@@ -89,7 +90,8 @@ def _add_replay_of_parts(
 ) -> None:
     """Adds the scripted steps that stand in for a case's Python parts. Raises UserError if a part has no script."""
     parts = session.rig.parts
-    for at_ms, step in parts.recorder.steps() if parts and parts.recorder else ():
+    for at_ms, recorded in parts.recorder.steps() if parts and parts.recorder else ():
+        step = written.data_of(written.node_of(recorded, Place()))  # a finding's file has only texts
         (kind,) = step
         if at_ms == 0 and kind not in ("plug", "unplug"):  # the deployment connects a Device's part
             setup.append(step)
