@@ -68,6 +68,8 @@ class Run:
     script: Callable[[Session], Awaitable[None]] = Session.follow_plan
     """Drives the session of each cluster."""
     saves_files: bool = True
+    loses_no_node: bool = False
+    """Whether the nodes may lengthen their heartbeats even if they run in several processes."""
     sessions: dict[str, Session] = field(default_factory=dict)
     """Those that have begun, by their side."""
     subject: Subject | None = None
@@ -151,7 +153,7 @@ class Run:
         is_virtual = self.plan.has_virtual_time
         nodes = VirtualCluster(meeting, *side.options) if is_virtual else TemporaryCluster(*side.options)
         async with nodes:
-            if isinstance(nodes, VirtualCluster) and side.is_one_process:
+            if isinstance(nodes, VirtualCluster) and (side.is_one_process or self.loses_no_node):
                 nodes.declare_steady()
             await nodes.time.run(lambda: self._start(nodes, side))
             if self.saves_files:

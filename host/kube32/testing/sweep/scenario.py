@@ -12,6 +12,7 @@ from kube32.testing.preparing import Choices
 from kube32.testing.run import SIDES
 from kube32.testing.session import Session, Taken
 from kube32.testing.step import Step
+from kube32.testing.steps.control_plane import ControlPlane
 from kube32.testing.subject import Subject
 from kube32.testing.written import Data
 
@@ -52,13 +53,16 @@ class Scenario:
 
     @classmethod
     def of(cls, session: Session, choices: Choices, journal: Sequence[Taken], end_ms: int, name: str) -> Self:
-        """A test with several boards gets a control plane of its own, so that each can fail by itself."""
+        """Several boards get a control plane of their own, so that each can fail by itself.
+
+        A single board does the same without its control plane, so the steps that stop it are left out.
+        """
         plan, subject, folder = session.plan, session.subject, session.reporter.test.project
         settings = plan.settings | {"hardware": choices.board or choices.control_plane or plan.hardware}
         settings |= {"timeout": f"{choices.timeout_s:g}"} if choices.timeout_s else {}
         settings.pop("worker", None)
-        needs_worker = plan.is_worker or plan.stops_control_plane or len(subject.board_names) > 1
-        if needs_worker:
+        has_one_board = len(subject.board_names) == 1
+        if plan.is_worker or plan.stops_control_plane or not has_one_board:
             settings["worker"] = "true"
         engine = replace(
             choices, no_simulator=session.side != SIDES[0], sanitize=False, cabling=None, coverage=None
@@ -70,6 +74,7 @@ class Scenario:
             if taken.step.action.is_input
             and _is_written(taken.step)
             and not (taken.result and taken.result.skipped)
+            and not (has_one_board and isinstance(taken.step.action, ControlPlane))
         ]
         _add_replay_of_parts(session, setup, inputs, end_ms)
         inputs.sort(key=lambda each: each.at_ms)

@@ -39,6 +39,7 @@ class _Subject:
     intents: dict[str, Intent]
     ignored: set[str]
     trials: list[Trial]
+    done: int = 0
     references: dict[int, asyncio.Task[Outcome]] = field(default_factory=dict)
     """By the identity of their schedules."""
     found: list[tuple[Trial, Finding | None, Outcome]] = field(default_factory=list)
@@ -118,6 +119,7 @@ class Sweep:
                 judged = Comparison(trial, outcome, reference, subject.intents, subject.leeway).findings()
                 found += [each for each in judged if each.output.name not in subject.ignored]
             subject.found += [(trial, each, outcome) for each in found]
+            subject.done += 1
             self._done += 1
             self._tell_progress()
 
@@ -154,6 +156,8 @@ class Sweep:
             results.append(Result(f"{SIDE}/{file.stem}", problems=lines))
         self._finding_count += len(results)
         skipped = "" if subject.trials else "the project has no output that the sweep can follow"
+        if subject.trials and not subject.done:
+            skipped = "the budget has ended before its first trial"
         return results or [Result(f"{SIDE}/{name}", skipped=skipped)]
 
 
