@@ -92,7 +92,5 @@ _Dumper.yaml_implicit_resolvers = {}
 
 def line_of_yaml(data: Data) -> str:
     """Returns data whose scalars are all texts as one line."""
-    written = yaml.dump(
-        [data], Dumper=_Dumper, default_flow_style=True, sort_keys=False, allow_unicode=True, width=1 << 30
-    )
+    written = yaml.dump([data], Dumper=_Dumper, default_flow_style=True, sort_keys=False, width=1 << 30)
     return written.strip()[1:-1]

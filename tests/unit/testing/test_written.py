@@ -37,7 +37,7 @@ def test_a_duration_has_several_forms(length):
 
 def test_numbers_flags_and_bytes_are_read_as_a_file_has_them():
     read = step.from_data({"set": {"air": {"celsius": -0.5, "open": True}}}, PLACE, Path())
-    assert read.title == "test_room.py:7 set air celsius=-0.5 open=true"
+    assert read.title == "test_room.py:7 set air celsius=-0.5 air open=true"
     scripted = step.from_data({"i2c": {"address": 85, "replies": {b"\x04": b"\x10\x0e"}}}, PLACE, Path())
     assert scripted.data == {"i2c": {"address": "85", "replies": {"04": "10 0e"}}}
 
