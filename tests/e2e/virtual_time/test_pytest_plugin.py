@@ -19,7 +19,7 @@ RULES = "rules: [{when: air.temperature_c < 22.5, until: air.temperature_c > 23.
 def run_pytest(folder, *options):
     environment = {name: value for name, value in os.environ.items() if not name.startswith("PYTEST_")}
     environment.pop("KUBE32_K32NODE", None)
-    command = [sys.executable, "-m", "pytest", "-rA", "-W", "error", *options]
+    command = [sys.executable, "-m", "pytest", "-rA", "-W", "error", "-p", "no:asyncio", *options]
     done = subprocess.run(
         command, cwd=folder, capture_output=True, text=True, env=environment | {"COLUMNS": "400"}
     )

@@ -76,7 +76,9 @@ rules:
     "a pair of thresholds": (
         project(
             HEATING % "",
-            "rules: [{when: air.temperature_c < 20, then: heater on}, {when: air.temperature_c > 22, then: heater off}]",
+            """rules:
+- {when: air.temperature_c < 20, then: heater on}
+- {when: air.temperature_c > 22, then: heater off}""",
             COLD_THEN_WARM,
         ),
         {"heater-stays-on-dead-sensor"},

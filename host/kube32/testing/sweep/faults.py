@@ -7,6 +7,7 @@ from pathlib import Path
 
 from kube32.client.simulated_parts import parts_of
 from kube32.contract.hardware import PARTS
+from kube32.model.devices import i2c_of
 from kube32.model.objects import spec_of
 from kube32.operations.board.actions import PART_FILES
 from kube32.rules.model import RuleSet
@@ -18,6 +19,8 @@ from kube32.testing.sweep.moments import Schedule
 from kube32.testing.sweep.replay import Outcome
 from kube32.testing.sweep.scenario import Scenario, Timed
 from kube32.testing.written import Data, duration_text
+
+type _Step = dict[str, Data]
 
 _CUT = "5s"
 _PLACES = {"i2c": "address", "spi": "cs", "uart": "port"}
@@ -84,7 +87,7 @@ def _brief(
     kind: Kind,
     words: str,
     schedule: Schedule,
-    step: dict[str, Data],
+    step: _Step,
     stopped: frozenset[str] | None = frozenset(),
     replaced: frozenset[str] = frozenset(),
 ) -> Trial:
@@ -94,13 +97,17 @@ def _brief(
 
 
 def _lasting(
-    schedule: Schedule, begin: dict[str, Data], end: Timed, during: Sequence[Timed] = ()
+    schedule: Schedule,
+    begin: Sequence[_Step],
+    end: Sequence[_Step],
+    end_ms: int,
+    during: Sequence[Timed] = (),
 ) -> tuple[list[Timed], int, int]:
-    """Returns the steps, and the indexes of the fault's two. `during` replaces the inputs between these."""
-    count = schedule.moment.earlier
-    later = [each for each in schedule.inputs[count:] if each.at_ms > end.at_ms]
-    steps = [*schedule.inputs[:count], Timed(schedule.moment.at_ms, begin), *during, end, *later]
-    return steps, count, count + len(during) + 1
+    """Returns the steps, and the indexes of the fault's first and last. `during` replaces the inputs between them."""
+    count, begin_ms = schedule.moment.earlier, schedule.moment.at_ms
+    fault = [*(Timed(begin_ms, step) for step in begin), *during, *(Timed(end_ms, step) for step in end)]
+    later = [each for each in schedule.inputs[count:] if each.at_ms > end_ms]
+    return [*schedule.inputs[:count], *fault, *later], count, count + len(fault) - 1
 
 
 def _outages(schedule: Schedule, scenario: Scenario) -> Iterator[Trial]:
@@ -112,31 +119,36 @@ def _outages(schedule: Schedule, scenario: Scenario) -> Iterator[Trial]:
             step = {"power-cut": {"board": name, "for": duration_text(length_ms)}}
             yield _brief(Kind.OUTAGE, f"an outage of the board {name}", schedule, step, frozenset([node]))
     if scenario.has_own_control_plane and not schedule.is_offline:
-        steps = _lasting(schedule, {STOP: None}, Timed(schedule.moment.at_ms + length_ms, {START: None}))
+        steps = _lasting(schedule, [{STOP: None}], [{START: None}], schedule.moment.at_ms + length_ms)
         yield Trial(Kind.OUTAGE, "an outage of the control plane", schedule, *steps, frozenset([NAME]))
 
 
 def _dead_sensors(
     schedule: Schedule, scenario: Scenario, base: Outcome, rule_sets: Sequence[RuleSet]
 ) -> Iterator[Trial]:
-    count, revived_ms = schedule.moment.earlier, schedule.revived_ms
-    during = [each for each in schedule.inputs[count:] if each.at_ms <= revived_ms]
-    steps = [*scenario.stage.setup, *(each.step for each in (*schedule.inputs[:count], *during))]
+    """A script can hide the part of a Device, so then both must fail."""
+    count, revived_ms = len(scenario.stage.setup) + schedule.moment.earlier, schedule.revived_ms
+    during = [each for each in schedule.inputs[schedule.moment.earlier :] if each.at_ms <= revived_ms]
+    steps = [*scenario.stage.setup, *(each.step for each in schedule.inputs if each.at_ms <= revived_ms)]
     is_offline = schedule.is_offline or any(each.kind == STOP for each in during)
-    for name in _pluggable(scenario, base, rule_sets, is_offline):
-        if _stays_plugged(name, steps, len(scenario.stage.setup) + count):
-            fault = _lasting(schedule, {"unplug": name}, Timed(revived_ms, {"plug": name}), during)
-            yield Trial(Kind.DEAD_SENSOR, f"a failure of {Path(name).stem}", schedule, *fault, sensor=name)
-    scripted = {
-        _place_of(step): step for step in steps[: len(scenario.stage.setup) + count] if _place_of(step)
-    }
-    for place, step in scripted.items():
-        ((bus, fields),) = step.items()
-        if fields["replies"]:
+    scripts = {_place_of(step): step for step in steps[:count]}
+    places = {place for place, step in scripts.items() if place and _fields_of(step)["replies"]}
+    names = _pluggable(scenario, base, rule_sets, is_offline)
+    sensors = [
+        (name, _place_of_device(scenario, name)) for name in names if _stays_plugged(name, steps, count)
+    ]
+    sensors += [("", place) for place in sorted(places - {place for _, place in sensors})]
+    for name, place in sensors:
+        begin: list[_Step] = [{"unplug": name}] if name else []
+        end: list[_Step] = [{"plug": name}] if name else []
+        others = during
+        if place in places:
+            begin.append({next(iter(scripts[place])): _fields_of(scripts[place]) | {"replies": {}}})
+            end.append(next(each for each in reversed(steps) if _place_of(each) == place))
             others = [each for each in during if _place_of(each.step) != place]
-            last = next(each for each in reversed(steps) if _place_of(each) == place)
-            fault = _lasting(schedule, {bus: fields | {"replies": {}}}, Timed(revived_ms, last), others)
-            yield Trial(Kind.DEAD_SENSOR, f"a failure of the part at {place}", schedule, *fault)
+        words = f"a failure of {Path(name).stem or f'the part at {place}'}"
+        fault = _lasting(schedule, begin, end, revived_ms, others)
+        yield Trial(Kind.DEAD_SENSOR, words, schedule, *fault, sensor=name)
 
 
 def _pluggable(
@@ -159,7 +171,7 @@ def _pluggable(
             yield part
 
 
-def _stays_plugged(name: str, steps: Sequence[dict[str, Data]], count: int) -> bool:
+def _stays_plugged(name: str, steps: Sequence[_Step], count: int) -> bool:
     """Whether the test's own steps have a part connected after `count` of them, and then leave it so."""
     states = [
         (index, "plug" in step or step.get("set", {}).get(name, {}).get("state") == "ok")
@@ -169,10 +181,24 @@ def _stays_plugged(name: str, steps: Sequence[dict[str, Data]], count: int) -> b
     return not states or (states[-1][0] < count and states[-1][1])
 
 
-def _place_of(step: dict[str, Data]) -> str:
-    """Returns where a step scripts a part's replies, as in "i2c address 0x55", or ""."""
+def _fields_of(step: _Step) -> Data:
+    return next(iter(step.values()))
+
+
+def _place_of(step: _Step) -> str:
+    """Returns where a step scripts a part's replies, as in "I2C address 0x55", or ""."""
     ((kind, fields),) = step.items()
     if kind not in _PLACES or "replies" not in fields:
         return ""
-    number = int(str(fields.get(_PLACES[kind], 1)), 0)
-    return f"{kind.upper()} {_PLACES[kind]} {number:{'#04x' if kind == 'i2c' else 'd'}}"
+    return _place(kind, int(str(fields.get(_PLACES[kind], 1)), 0))
+
+
+def _place_of_device(scenario: Scenario, name: str) -> str:
+    """Only the tested board has scripted parts."""
+    subject = scenario.subject
+    i2c = i2c_of(subject.devices[name]) if name in subject.devices.keys() - subject._homes.keys() else {}
+    return _place("i2c", int(str(i2c["address"]), 0)) if i2c.get("address") else ""
+
+
+def _place(bus: str, number: int) -> str:
+    return f"{bus.upper()} {_PLACES[bus]} {number:{'#04x' if bus == 'i2c' else 'd'}}"
