@@ -29,6 +29,19 @@ _DISCONNECTED = ABI.errors["K32_ERR_BADF"]
 _ONEWIRE_RESET, _ONEWIRE_BITS = ABI.constants["K32_ONEWIRE_RESET"], ABI.constants["K32_ONEWIRE_BITS"]
 _PULSE_TIMES = struct.Struct("<3Q")
 _RESET_US, _SLOT_US, _ONEWIRE_TIMEOUT_S = 500, 72, 0.1
+_RESET_IDLE_US, _SLOT_IDLE_US, _FRAME_SLOTS = 600, 100, 32
+_OPEN_MS = 1
+
+
+def _onewire_ms(presence: Sequence[int] | None, slots: int) -> int:
+    """Returns the time of a transfer on the firmware, which opens the line and polls each frame every millisecond.
+
+    A driver's period includes that time, so any difference would add up in a long test.
+    """
+    frames_us = [] if presence is None else [_RESET_US + sum(presence) + _RESET_IDLE_US]
+    for first in range(0, slots, _FRAME_SLOTS):
+        frames_us.append(min(_FRAME_SLOTS, slots - first) * _SLOT_US + _SLOT_IDLE_US)
+    return _OPEN_MS + sum(-(-frame_us // 1000) for frame_us in frames_us)
 
 
 def _i2c_bytes_within(ms: int, hz: int) -> int:
@@ -421,11 +434,12 @@ class Calls:
         sensor = self._open_line(pin, _ONEWIRE_TIMEOUT_S, drives=True)
         if isinstance(sensor, int):
             return sensor if flags & _ONEWIRE_RESET or written + read or sensor == BUSY else 0
-        if flags & _ONEWIRE_RESET and not sensor.respond(_RESET_US):
+        presence = sensor.respond(_RESET_US) if flags & _ONEWIRE_RESET else None
+        if presence is not None and not presence:
             return NODEV
         bits = bits_of(self._memory.read(data, (written + 7) // 8))[:written] + [True] * read
         self._memory.write(out, bytes_of([sensor.slot(bit) for bit in bits][written:]))
-        self._sleep((2 * _RESET_US + len(bits) * _SLOT_US) / 1e6)
+        self._sleep(_onewire_ms(presence, len(bits)) / 1000)
         return count or length
 
     def _k32_pulse_capture(
@@ -446,7 +460,7 @@ class Calls:
             return sensor
         durations = [start_us, *sensor.respond(start_us)]
         frame_ms = (sum(durations) + idle_us) / 1000
-        self._sleep(min(frame_ms, timeout_ms) / 1000)
+        self._sleep((_OPEN_MS + min(frame_ms, timeout_ms)) / 1000)
         if frame_ms > timeout_ms:
             return TIMEOUT
         del durations[most:]

@@ -218,6 +218,7 @@ class Run:
             token = (await invite(cluster, name))["token"]
             await nodes.add_worker(cluster.server, token, *self._pins, name=name)
         boards += subject.boards
+        physical = self._physical if side.name == PHYSICAL else None
         rig = Rig(
             replace(cluster, namespace=subject.namespace),
             nodes,
@@ -236,10 +237,11 @@ class Run:
             boards=subject.board_names,
             host_ports=subject._host_ports,
             neighbors=boards,
-            stand_ins=self._physical.stand_ins if self._physical and side.name == PHYSICAL else None,
+            stand_ins=physical.stand_ins if physical else None,
             never=() if side.name == PHYSICAL else self.plan.never,
             is_strict=self.plan.strict,
             rules_use_clock=subject.rules_use_clock,
+            is_control_plane=physical.is_alone if physical else node == NAME,
         )
         by_device = subject.devices.keys() - PARTS.keys()
         try:
@@ -253,7 +255,7 @@ class Run:
                     await rig.inputs.plug_devices()
                 for name in boards:
                     await rig.inputs.plug_devices(name)
-                if not (side.name == PHYSICAL and rig.is_control_plane):
+                if not (physical and physical.is_alone):
                     await rig.mqtt.start(self._mqtt_topics())
             session = Session(
                 self.plan,

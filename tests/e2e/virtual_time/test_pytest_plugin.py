@@ -39,7 +39,7 @@ def test_the_guides_case_passes_on_both_engines(tmp_path):
     listing = re.search(
         r"```python\n(# heating/tests.*?)```", (ROOT / "docs/guide/pytest.md").read_text(), re.S
     )
-    verdicts, printed = run_pytest(heating(tmp_path, listing[1]), "--kube32=both", "-k", "not -5")
+    verdicts, printed = run_pytest(heating(tmp_path, listing[1]), "--kube32=both", "-k", "not --5")
     assert list(verdicts.values()) == ["PASSED"] * 2, printed
 
 

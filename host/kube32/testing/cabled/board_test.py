@@ -30,7 +30,7 @@ class BoardTest:
         self.cable = cable
         self.has_consent = False
         self._allowed_pins = allowed_pins
-        self._is_alone = is_alone
+        self.is_alone = is_alone
         self._plan = replace(
             plan,
             setup=[step for step in plan.setup if not step.is_simulator_only],
@@ -88,4 +88,4 @@ class BoardTest:
     async def flash(self) -> CabledCluster:
         """Returns the board's cluster, which has not started. Raises UserError."""
         await self.cable.flash(self._allowed_pins, needs_reset=self._plan.has(PowerCut))
-        return CabledCluster(self.cable, is_alone=self._is_alone, migrates=self._plan.migrates)
+        return CabledCluster(self.cable, is_alone=self.is_alone, migrates=self._plan.migrates)

@@ -14,7 +14,7 @@ from kube32.model.objects import Obj
 from kube32.operations.board.pin_conditions import PinCondition
 from kube32.operations.source_lines import SourceLines
 from kube32.testing.cabled.stand_ins import StandIns
-from kube32.testing.cluster import NAME, TemporaryCluster
+from kube32.testing.cluster import TemporaryCluster
 from kube32.testing.history.pulses import Pulses
 from kube32.testing.history.signals import Condition, signal_of
 from kube32.testing.host_ports import Clients
@@ -70,6 +70,8 @@ class Rig:
     never: Sequence[Never] = ()
     is_strict: bool = True
     rules_use_clock: bool = False
+    is_control_plane: bool = False
+    """Whether the tested board is its own control plane."""
 
     def __post_init__(self) -> None:
         bypass = self._bypass = Bypass(self.cluster.client.transport)
@@ -138,11 +140,6 @@ class Rig:
         if self.shares_name and self.name not in python:
             pods.add(f"{self.name}-driver")
         return pods
-
-    @property
-    def is_control_plane(self) -> bool:
-        """Whether the tested board is its own control plane."""
-        return self.node == NAME
 
     @property
     def is_control_plane_stopped(self) -> bool:
