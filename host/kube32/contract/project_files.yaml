@@ -168,13 +168,9 @@ test:
                 reading: {type: string, doc: "A comparison, such as pump.on == false."}
                 pin: {type: string, doc: "A level or a duty, such as 2=high or 4=27%."}
                 for: {type: string, doc: "A duration, such as 6h."}
-            power-cut:
-              doc: Cuts the power for a time, such as 2h.
-              type: [string, object, "null"]
-              required: [for]
-              fields:
-                for: {type: string, doc: "A duration, such as 5m."}
-                board: {type: string, doc: The only board that loses its power.}
+            power-cut: {type: [string, "null"], doc: "Cuts the power for a time, such as 2h."}
+            stop-board: {type: string, doc: Cuts the power of one of several boards.}
+            start-board: {type: string, doc: Restores the power of that board.}
             redeploy:
               doc: Replaces the drivers of these Devices, the program or the rules, as an edit does.
               type: [string, array, "null"]

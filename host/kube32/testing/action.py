@@ -16,6 +16,7 @@ if TYPE_CHECKING:
 type Observation = Response | bytes | None
 """What a step has seen: a response, or the pixels of a screenshot."""
 
+STOP, START = "stop-control-plane", "start-control-plane"
 NEEDS_CODE = "this step needs a project with source code"
 _MOST_NAMES = 40
 
@@ -31,6 +32,16 @@ class Facts:
     boards: Collection[str] | None = None
     earlier: set[Hashable] = field(default_factory=set)
     """The marks that the checks of earlier steps have left for those of later ones."""
+    stopped: set[str] = field(default_factory=set)
+    """The steps that would start what earlier ones have stopped."""
+
+    def while_stopped(self, kind: str) -> str:
+        """Returns the problem of a step that needs all nodes, or ""."""
+        return f"{kind} needs {min(self.stopped)} before it" if self.stopped else ""
+
+    def without_control_plane(self, kind: str) -> str:
+        """Returns the problem of a step that needs the control plane, or ""."""
+        return f"{kind} needs {START} before it" if START in self.stopped else ""
 
     def unknown_device(self, name: str) -> str:
         """Returns the problem with the name of a Device or of its output, or ""."""

@@ -135,12 +135,12 @@ ACROSS_BOARDS = {
             "interlocks: [[fridge, heater]]\nrules: []",
             """steps:
 - device: fridge on
-- stop-control-plane
+- stop-board: b
 - advance: 10s
 - device: fridge on
-- start-control-plane""",
+- start-board: b""",
         ),
-        {"fridge-stays-off-outage"},
+        {"fridge-stays-off-redeployment"},
     ),
 }
 

@@ -50,6 +50,7 @@ test.projects:
 step:
   advance click clock device encoder i2c mock mqtt peer pin plug press pulse request screenshot: testing/steps/kinds.py:READERS
   power-cut redeploy send set signal sleep spi stays type uart unplug wait: testing/steps/kinds.py:READERS
+  start-board stop-board: testing/steps/kinds.py:READERS
   migrate restart start-control-plane stop-control-plane: testing/steps/kinds.py:WORDS
   simulator-only: testing/step.py:SIMULATOR_ONLY
   may-fail: testing/step.py:MAY_FAIL
@@ -72,8 +73,6 @@ step.advance:
   to: testing/steps/advance.py:read
 step.stays:
   for pin reading: testing/steps/stays.py:read
-step.power-cut:
-  board for: testing/steps/power_cut.py:read
 step.mock:
   body delay file headers method reason status unreachable url: testing/steps/mock.py:read
 step.mqtt:

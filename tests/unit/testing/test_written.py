@@ -53,8 +53,8 @@ def test_another_type_is_refused():
         ({"redeploy": "valv"}, "unknown Device; the project has valve"),
         ({"redeploy": "program"}, "needs a project with source code"),
         ({"redeploy": "rules"}, "the project has no rules"),
-        ({"power-cut": {"board": "shad", "for": "1m"}}, "did you mean 'shed'"),
-        ({"power-cut": {"board": "shed"}}, "power-cut needs a length"),
+        ({"stop-board": "shad"}, "did you mean 'shed'"),
+        ({"start-board": "shed"}, "needs stop-board: shed before it"),
         ({"advance": {"until": "1m"}}, "unknown field 'until'"),
     ],
 )

@@ -103,6 +103,18 @@ class Inputs:
     def devices_on(self, node: str) -> list[str]:
         return [name for name in self._test.devices if self._devices.homes.get(name, self._test.node) == node]
 
+    async def note_stop(self, node: str) -> None:
+        """The inputs of a board that is about to stop are only remembered, until `restore`."""
+        await self._wiring.note_stop(node)
+
+    def is_stopped(self, device: str = "") -> bool:
+        """Whether the board of a Device, or else the tested one, is off."""
+        return self._devices.homes.get(device, self._test.node) in self._wiring.stopped
+
+    @property
+    def has_stopped_board(self) -> bool:
+        return bool(self._wiring.stopped)
+
     async def restore(self, node: str = "") -> None:
         """Sets the inputs of one board, or of all, after a restart."""
         await self._wiring.restore(node)
@@ -126,6 +138,8 @@ class Inputs:
         return True
 
     async def _tell_driver(self, name: str, change: Change) -> None:
+        if self.is_stopped(name):
+            return
         await self._test.until(partial(self._devices.report, name), STARTS_S)
         await self._simulate(name, change)
 

@@ -1,6 +1,5 @@
 """Stops and starts the nodes of a test: all of them, one board, or the control plane."""
 
-import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
 from contextlib import asynccontextmanager
 
@@ -77,25 +76,24 @@ class Restarts:
             await self._started()
             await self._cordon(others, False)
 
-    async def cut_board(self, node: str, outage_ms: int) -> None:
-        """Cuts the power of one board, in virtual time. The test's time continues, because the others keep running."""
-        test, is_tested = self._test, node == self._test.node
-        if test.bypass.kubelet and not is_tested:
-            raise UserError("a test reaches another board only through the control plane", 1)
-        async with self.disrupting():
-            async with self._models.lock:
-                test.nodes.record.note_stop_of(TESTED if is_tested else node, self._inputs.devices_on(node))
-                await test.nodes.cut(node)
-                await asyncio.sleep(outage_ms / 1000)
-                async with self._time.taking(BOOT_MS, holds_pods=True):
-                    await test.nodes.start_node(node)
-                    if is_tested:
-                        self._clients.close()
-                    await self._reach_again(node)
-                    await self._inputs.restore(node)
-                    await self._models.catch_up(self._time.test_ms)
-            if not test.bypass.kubelet:
-                await self._started()
+    async def stop_board(self, node: str) -> None:
+        """Cuts the power of one board. The test's time continues, because the others keep running."""
+        test = self._test
+        async with self.disrupting(), self._models.lock:
+            await self._inputs.note_stop(node)
+            test.nodes.record.note_stop_of(
+                TESTED if node == test.node else node, self._inputs.devices_on(node)
+            )
+            await test.nodes.cut(node)
+
+    async def start_board(self, node: str) -> None:
+        async with self._time.taking(BOOT_MS, holds_pods=True), self._models.lock:
+            await self._test.nodes.start_node(node)
+            if node == self._test.node:
+                self._clients.close()
+            await self._test.until(lambda: self._reach(node), STARTS_S)
+            await self._inputs.restore(node)
+        await self._started()
 
     async def stop_control_plane(self) -> None:
         pod = self._workload.last_pod = await self._started()
@@ -121,9 +119,6 @@ class Restarts:
         """Returns all nodes but that of the pod, or without one the tested board."""
         nodes = (await self._test.cluster.client.list("Node")).items
         return [name_of(node) for node in nodes if name_of(node) != (node_of(pod) or self._test.node)]
-
-    async def _reach_again(self, node: str) -> None:
-        await self._test.until(lambda: self._reach(node), STARTS_S)
 
     async def _reach_boards(self) -> None:
         for node in (self._test.node, *self._neighbors):

@@ -163,10 +163,16 @@ class Rig:
         await self._bypass.close()
 
     async def started(self) -> Obj:
-        """Waits for the Devices' first reports, and for a pod that is Ready or has completed. {} without a workload."""
+        """Waits for the Devices' first reports, and for a pod that is Ready or has completed. {} without a workload.
+
+        While a board is off, it waits only for the Devices of the others, because the workload may need that board.
+        """
         await self.inputs.tell_drivers()
         for name in self.specs.keys() - {self.name}:
-            await self.until(partial(self.devices.first_report, name), STARTS_S)
+            if not self.inputs.is_stopped(name):
+                await self.until(partial(self.devices.first_report, name), STARTS_S)
+        if self.inputs.has_stopped_board:
+            return {}
         pod = await self.until(self.workload.running_pod, STARTS_S) if self.name else {}
         if self.has_rules:
             await self.until(partial(self.devices.rules_run, self.name), STARTS_S)

@@ -43,13 +43,20 @@ class Wiring:
         self._client = client
         self._states: _States = {}
         self._layouts: dict[str, Obj] = {}
+        self.stopped: set[str] = set()
+        """The nodes that are off."""
 
     def board(self, node: str) -> RemoteBoard:
         """A board whose inputs `restore` sets again. Its state tells which parts it has, but not their values."""
-        return _RememberingBoard(self._client, node, self._states, self._layouts)
+        return _RememberingBoard(self._client, node, self._states, self._layouts, self.stopped)
+
+    async def note_stop(self, node: str) -> None:
+        await self.board(node).state()  # later inputs must find their parts
+        self.stopped.add(node)
 
     async def restore(self, only: str = "") -> None:
         """Gives each input of all nodes, or of one, its last state, so that no program sees an earlier one."""
+        self.stopped.discard(only)
         for (node, *path), state in self._states.items():
             if only not in ("", node):
                 continue
@@ -58,11 +65,14 @@ class Wiring:
 
 
 class _RememberingBoard(RemoteBoard):
-    def __init__(self, client: ApiClient, node: str, states: _States, layouts: dict[str, Obj]) -> None:
+    def __init__(
+        self, client: ApiClient, node: str, states: _States, layouts: dict[str, Obj], stopped: set[str]
+    ) -> None:
         super().__init__(client, node)
         self._node = node
         self._states = states
         self._layouts = layouts
+        self._stopped = stopped
 
     async def state(self, after: int | None = None) -> Obj:
         """A model sets a sensor thousands of times, and each time looks up its part."""
@@ -73,7 +83,8 @@ class _RememberingBoard(RemoteBoard):
     async def request(
         self, method: str, *path: str, body: bytes | None = None, after: int | None = None
     ) -> bytes:
-        response = await super().request(method, *path, body=body, after=after)
+        is_deferred = method == "PUT" and self._node in self._stopped
+        response = b"" if is_deferred else await super().request(method, *path, body=body, after=after)
         if method == "PUT" and body is not None:
             self._remember(path, body)
         return response

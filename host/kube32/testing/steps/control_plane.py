@@ -3,12 +3,11 @@
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, override
 
-from kube32.testing.action import Action, Facts, OnCable
+from kube32.testing.action import START, STOP, Action, Facts, OnCable
 
 if TYPE_CHECKING:
     from kube32.testing.rig.rig import Rig
 
-STOP, START = "stop-control-plane", "start-control-plane"
 _OWN = "the board is its own control plane"
 
 
@@ -28,13 +27,12 @@ class ControlPlane(Action):
 
     @override
     def problem(self, facts: Facts) -> str:
-        if self.kind == START and STOP not in facts.earlier:
-            return f"{START} needs {STOP} before it"
         if self.kind == START:
-            facts.earlier.remove(STOP)
-            return ""
-        found = problem_while_stopped(STOP, facts)
-        facts.earlier.add(STOP)
+            found = "" if START in facts.stopped else f"{START} needs {STOP} before it"
+            facts.stopped.discard(START)
+            return found
+        found = facts.while_stopped(STOP)
+        facts.stopped.add(START)
         return found
 
     @override
@@ -44,8 +42,3 @@ class ControlPlane(Action):
     @override
     def why_skipped(self, rig: Rig) -> str:
         return _OWN if rig.is_control_plane else ""
-
-
-def problem_while_stopped(kind: str, facts: Facts) -> str:
-    """Returns the problem of a step that needs the control plane, or ""."""
-    return f"{kind} needs {START} before it" if STOP in facts.earlier else ""

@@ -1,13 +1,15 @@
 """The steps that a test can have, by their names."""
 
 from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 
 import yaml
 
-from kube32.testing.action import Action
+from kube32.testing.action import START, STOP, Action
 from kube32.testing.steps import (
     advance,
+    board,
     click,
     clock,
     control_plane,
@@ -66,6 +68,8 @@ READERS: dict[str, Callable[[yaml.Node, Path], tuple[str, Action]]] = {
     "encoder": encoder.read,
     "power-cut": power_cut.read,
     "redeploy": redeploy.read,
+    "stop-board": partial(board.read, board.STOP_BOARD),
+    "start-board": partial(board.read, board.START_BOARD),
 }
 """Each takes a step's value and the project's folder, and returns its summary and its action. It raises UserError."""
 
@@ -74,7 +78,7 @@ WORDS: dict[str, Action] = {
     "restart": restart.Restart(),
     "power-cut": power_cut.PowerCut(),
     "redeploy": redeploy.Redeploy(),
-    "stop-control-plane": control_plane.ControlPlane(control_plane.STOP),
-    "start-control-plane": control_plane.ControlPlane(control_plane.START),
+    "stop-control-plane": control_plane.ControlPlane(STOP),
+    "start-control-plane": control_plane.ControlPlane(START),
 }
 """The steps that need no value."""

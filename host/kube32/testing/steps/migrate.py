@@ -7,7 +7,6 @@ from kube32.console.errors import UserError
 from kube32.model.objects import name_of, spec_of, status_of
 from kube32.testing.action import NEEDS_CODE, Action, Facts
 from kube32.testing.not_yet import NotYet
-from kube32.testing.steps.control_plane import problem_while_stopped
 
 if TYPE_CHECKING:
     from kube32.testing.rig.rig import Rig
@@ -24,7 +23,7 @@ class Migrate(Action):
 
     @override
     def problem(self, facts: Facts) -> str:
-        return problem_while_stopped("migrate", facts) if facts.has_code else NEEDS_CODE
+        return facts.while_stopped("migrate") if facts.has_code else NEEDS_CODE
 
 
 async def _migrate(rig: Rig) -> None:

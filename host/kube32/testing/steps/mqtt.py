@@ -13,7 +13,6 @@ from kube32.formats.yaml_io import fields
 from kube32.formats.yaml_io.nodes import error_at
 from kube32.testing import script
 from kube32.testing.action import Action, Facts, OnCable
-from kube32.testing.steps.control_plane import problem_while_stopped
 
 if TYPE_CHECKING:
     from kube32.testing.rig.rig import Rig
@@ -36,7 +35,7 @@ class Publish(Action):
 
     @override
     def problem(self, facts: Facts) -> str:
-        return "" if self.is_retained else problem_while_stopped("a message that is not retained", facts)
+        return "" if self.is_retained else facts.without_control_plane("a message that is not retained")
 
     @override
     def cable_problem(self, board: OnCable) -> str:

@@ -11,7 +11,6 @@ from kube32.formats.yaml_io import fields
 from kube32.model.objects import Obj, controller_of, name_of, uid_of
 from kube32.testing.action import NEEDS_CODE, Action, Facts
 from kube32.testing.not_yet import NotYet
-from kube32.testing.steps.control_plane import problem_while_stopped
 
 if TYPE_CHECKING:
     from kube32.testing.rig.rig import Rig
@@ -60,7 +59,10 @@ class Redeploy(Action):
                 return "the project has no rules"
             if name not in (PROGRAM, RULES):
                 return facts.unknown_device(name) or f"name the whole Device instead of {name}"
-        return problem_while_stopped("redeploy", facts)
+        has_only_devices = bool(self.names) and facts.devices.keys() >= {*self.names}
+        return (
+            facts.without_control_plane("redeploy") if has_only_devices else facts.while_stopped("redeploy")
+        )
 
 
 async def _stop(rig: Rig, pods: list[Obj]) -> None:

@@ -4,7 +4,6 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, override
 
 from kube32.testing.action import Action, Facts
-from kube32.testing.steps.control_plane import problem_while_stopped
 
 if TYPE_CHECKING:
     from kube32.testing.rig.rig import Rig
@@ -20,4 +19,4 @@ class Restart(Action):
 
     @override
     def problem(self, facts: Facts) -> str:
-        return problem_while_stopped("restart", facts)
+        return facts.while_stopped("restart")

@@ -11,14 +11,14 @@ from kube32.model.devices import i2c_of
 from kube32.model.objects import spec_of
 from kube32.operations.board.actions import PART_FILES
 from kube32.rules.model import RuleSet
-from kube32.testing.cluster import NAME
+from kube32.testing.action import START, STOP
 from kube32.testing.rig.restarts import BOOT_MS
-from kube32.testing.steps.control_plane import START, STOP
+from kube32.testing.steps.board import START_BOARD, STOP_BOARD
 from kube32.testing.steps.redeploy import PROGRAM, RULES
-from kube32.testing.sweep.moments import Schedule
+from kube32.testing.sweep.moments import CONTROL_PLANE, Schedule
 from kube32.testing.sweep.replay import Outcome
 from kube32.testing.sweep.scenario import Scenario, Timed
-from kube32.testing.written import Data, duration_text
+from kube32.testing.written import Data
 
 type _Step = dict[str, Data]
 
@@ -40,7 +40,7 @@ class Kind(StrEnum):
 class Trial:
     """The fault begins with the step at the index `first`, and ends with that at `last`. `words` name it.
 
-    `stopped` has the nodes that the fault stops, or is None for all. `replaced` has the Devices whose drivers it
+    `stopped` has the boards that the fault stops, or is None for all. `replaced` has the Devices whose drivers it
     replaces. `sensor` is the one that is dead.
     """
 
@@ -63,23 +63,23 @@ class Trial:
 def trials_at(
     schedule: Schedule, scenario: Scenario, base: Outcome, rule_sets: Sequence[RuleSet]
 ) -> Iterator[Trial]:
-    """Without the control plane, a test can reach only the tested board and its sensors."""
-    moment, subject = schedule.moment, scenario.subject
-    if not schedule.is_offline:
+    """A fault that needs a node is left out while the test itself has stopped that."""
+    moment, subject, stopped = schedule.moment, scenario.subject, schedule.stopped
+    is_online = CONTROL_PLANE not in stopped and (scenario.has_own_control_plane or not stopped)
+    outputs = [each for each in base.outputs.values() if each.device and each.board not in stopped]
+    if not stopped:
         yield _brief(Kind.POWER_CUT, "a power cut", schedule, {"power-cut": _CUT}, stopped=None)
-        if devices := list(dict.fromkeys(each.device for each in base.outputs.values() if each.device)):
-            words = f"a redeployment of {' and '.join(devices) if len(devices) < 3 else 'the outputs'}"
-            yield _brief(
-                Kind.REDEPLOYMENT, words, schedule, {"redeploy": devices}, replaced=frozenset(devices)
-            )
-    if not (schedule.is_offline or moment.is_before_timer):
+    if is_online and (devices := list(dict.fromkeys(each.device for each in outputs))):
+        words = f"a redeployment of {' and '.join(devices) if len(devices) < 3 else 'the outputs'}"
+        yield _brief(Kind.REDEPLOYMENT, words, schedule, {"redeploy": devices}, replaced=frozenset(devices))
+    if not (stopped or moment.is_before_timer):
         yield _brief(Kind.RESTART, "a restart", schedule, {"restart": None}, stopped=None)
         if logic := [PROGRAM] * subject.has_code + [RULES] * bool(rule_sets):
             words = f"a redeployment of the {' and the '.join(logic)}"
             yield _brief(Kind.REDEPLOYMENT, words, schedule, {"redeploy": logic})
     if not moment.is_before_timer:
         yield from _dead_sensors(schedule, scenario, base, rule_sets)
-    if len(subject.board_names) > 1:
+    if is_online and len(subject.board_names) > 1:
         yield from _outages(schedule, scenario)
 
 
@@ -112,15 +112,14 @@ def _lasting(
 
 def _outages(schedule: Schedule, scenario: Scenario) -> Iterator[Trial]:
     """Each ends before the inputs resume."""
-    length_ms = schedule.held_ms - schedule.moment.at_ms - BOOT_MS - 10_000
-    subject = scenario.subject
-    for name, node in subject.board_names.items():
-        if not schedule.is_offline or node not in subject._homes.values():
-            step = {"power-cut": {"board": name, "for": duration_text(length_ms)}}
-            yield _brief(Kind.OUTAGE, f"an outage of the board {name}", schedule, step, frozenset([node]))
-    if scenario.has_own_control_plane and not schedule.is_offline:
-        steps = _lasting(schedule, [{STOP: None}], [{START: None}], schedule.moment.at_ms + length_ms)
-        yield Trial(Kind.OUTAGE, "an outage of the control plane", schedule, *steps, frozenset([NAME]))
+    end_ms = schedule.held_ms - BOOT_MS - 10_000
+    for name in scenario.subject.board_names:
+        if name not in schedule.stopped:
+            steps = _lasting(schedule, [{STOP_BOARD: name}], [{START_BOARD: name}], end_ms)
+            yield Trial(Kind.OUTAGE, f"an outage of the board {name}", schedule, *steps, frozenset([name]))
+    if scenario.has_own_control_plane and not schedule.stopped:
+        steps = _lasting(schedule, [{STOP: None}], [{START: None}], end_ms)
+        yield Trial(Kind.OUTAGE, "an outage of the control plane", schedule, *steps)
 
 
 def _dead_sensors(
@@ -130,7 +129,7 @@ def _dead_sensors(
     count, revived_ms = len(scenario.stage.setup) + schedule.moment.earlier, schedule.revived_ms
     during = [each for each in schedule.inputs[schedule.moment.earlier :] if each.at_ms <= revived_ms]
     steps = [*scenario.stage.setup, *(each.step for each in schedule.inputs if each.at_ms <= revived_ms)]
-    is_offline = schedule.is_offline or any(each.kind == STOP for each in during)
+    is_offline = bool(schedule.stopped) or any(each.kind in (STOP, STOP_BOARD) for each in during)
     scripts = {_place_of(step): step for step in steps[:count]}
     places = {place for place, step in scripts.items() if place and _fields_of(step)["replies"]}
     names = _pluggable(scenario, base, rule_sets, is_offline)

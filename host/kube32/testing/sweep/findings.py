@@ -61,7 +61,7 @@ def write(
 
 
 def _steps(trial: Trial, finding: Finding | None, outcome: Outcome) -> list[dict[str, Data]]:
-    """A check that lies within a step, such as the outage of another board, directly follows that step."""
+    """A check that would lie within a step directly follows it, and then finds the pulse."""
     count = len(outcome.steps) + 1
     if finding:
         count = max(trial.first + 1, sum(ran.begun_ms <= finding.period.start_ms for ran in outcome.steps))

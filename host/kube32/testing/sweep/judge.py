@@ -97,7 +97,7 @@ class _OutputJudge:
         self._usual = self._reference.periods.get(output.name, [])
         self._actual = self._faulty.periods[output.name]
         stopped = self._trial.stopped
-        self._is_stopped = stopped is None or output.node in stopped
+        self._is_stopped = stopped is None or output.board in stopped
         self._is_restarted = self._is_stopped or output.device in self._trial.replaced
         self._reason = self._reference.reason_of(output.name, self._fault.start_ms)
         self._end_ms = min(comparison.end_ms, self._first_opposite_toggle_ms())

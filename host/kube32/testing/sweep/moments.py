@@ -5,17 +5,20 @@ from dataclasses import dataclass
 from itertools import zip_longest
 from typing import NamedTuple
 
-from kube32.testing.steps.control_plane import START, STOP
+from kube32.testing.action import START, STOP
+from kube32.testing.steps.board import START_BOARD, STOP_BOARD
 from kube32.testing.sweep.intent import Leeway
 from kube32.testing.sweep.replay import Outcome
 from kube32.testing.sweep.scenario import Scenario, Timed
 from kube32.testing.written import duration_text
 
 BEFORE_MS = 500
+CONTROL_PLANE = ""
+"""It stands beside the names of boards."""
 _WATCH_MS = 60_000
 _HORIZON_MS = 15 * 60_000
 _SAME_MOMENT_MS = 1000
-_FAULTS = ("power-cut", "restart", "redeploy", "migrate", START)
+_FAULTS = ("power-cut", "restart", "redeploy", "migrate", START, START_BOARD)
 _QUESTIONS = ("request", "send")
 
 
@@ -51,9 +54,9 @@ class Schedule:
     end_ms: int
 
     @property
-    def is_offline(self) -> bool:
-        """Whether the test has stopped the control plane at the moment."""
-        return _is_offline(self.inputs[: self.moment.earlier])
+    def stopped(self) -> frozenset[str]:
+        """The boards, or the control plane, that the test itself has stopped at the moment."""
+        return _stopped_by(self.inputs[: self.moment.earlier])
 
 
 def hold_ms(leeway: Leeway) -> int:
@@ -68,7 +71,7 @@ def schedules_of(scenario: Scenario, base: Outcome, leeway: Leeway, delay_ms: in
     for cause, moment in sorted(_candidates(scenario, base, edges, leeway), key=lambda row: row[1]):
         on_ms = min(moment.at_ms, _next_input_ms(scenario.inputs, moment.earlier, base.end_ms - 1))
         outputs = frozenset(name for name in base.periods if base.is_on(name, on_ms))
-        found.setdefault((cause, outputs, _is_offline(scenario.inputs[: moment.earlier])), moment)
+        found.setdefault((cause, outputs, _stopped_by(scenario.inputs[: moment.earlier])), moment)
     return [_schedule(scenario, edges, moment, hold_ms(leeway), delay_ms) for moment in found.values()]
 
 
@@ -138,8 +141,12 @@ def _next_input_ms(inputs: Sequence[Timed], count: int, otherwise: int) -> int:
     return inputs[count].at_ms if count < len(inputs) else otherwise
 
 
-def _is_offline(earlier: Sequence[Timed]) -> bool:
-    return [each.kind for each in earlier if each.kind in (STOP, START)][-1:] == [STOP]
+def _stopped_by(earlier: Sequence[Timed]) -> frozenset[str]:
+    stopped: set[str] = set()
+    for each in earlier:
+        if each.kind in (STOP, START, STOP_BOARD, START_BOARD):
+            stopped ^= {each.step[each.kind] or CONTROL_PLANE}
+    return frozenset(stopped)
 
 
 def _schedule(

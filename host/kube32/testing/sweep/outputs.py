@@ -27,11 +27,11 @@ class Period(NamedTuple):
 class Output:
     """`name` is as the rules write it, or as in "GPIO 15" for a program's pin, which has no `device`.
 
-    An output without a `pin` is known only by its `reading`. `node` is that of its board.
+    An output without a `pin` is known only by its `reading`. `board` is as in the step `stop-board`.
     """
 
     name: str
-    node: str
+    board: str
     device: str = ""
     reading: str = ""
     pin: Pin | None = None
@@ -64,31 +64,35 @@ async def of_devices(rig: Rig) -> list[Output]:
     """Only the running driver tells the outputs of a Device whose driver is not built in."""
     found = []
     for name, device in rig.specs.items():
-        spec, node = spec_of(device), rig.homes.get(name, rig.node)
+        spec, board = spec_of(device), _board_of(rig, rig.homes.get(name, rig.node))
         config = known(device).config
         if known(device).is_built_in and "python" not in spec:
             if spec["driver"] in _ON_A_PIN:
                 pin = Pin(rig.homes.get(name, TESTED), spec["pins"]["pin"])
                 is_active_low, has_duty = config.get("active") == "low", spec["driver"] == "light"
-                found.append(Output(name, node, name, "on", pin, is_active_low, has_duty, *_starts(config)))
+                found.append(Output(name, board, name, "on", pin, is_active_low, has_duty, *_starts(config)))
             continue
         description = await rig.devices.remote(name).description()
         for output in model_outputs.names_in(description):
             is_main = output == model_outputs.main_of(description)
             restores, starts_on = _starts(model_outputs.settings_of(config, output, is_main=is_main))
             title = name if output == model_outputs.MAIN else f"{name}.{output}"
-            found.append(Output(title, node, name, output, restores=restores, starts_on=starts_on))
+            found.append(Output(title, board, name, output, restores=restores, starts_on=starts_on))
     return found
 
 
 def of_program(rig: Rig, settings: FaultSettings) -> list[Output]:
     """Returns the pins of the tested board that have been driven so far, and that belong to no Device."""
-    pins = rig.record.pins
+    pins, board = rig.record.pins, _board_of(rig, rig.node)
     own = [pin for pin in pins.changes if pin.board == TESTED and not pins.device_of(pin)]
     return [
-        Output(f"GPIO {pin.number}", rig.node, pin=pin, is_active_low=pin.number in settings.active_low)
+        Output(f"GPIO {pin.number}", board, pin=pin, is_active_low=pin.number in settings.active_low)
         for pin in own
     ]
+
+
+def _board_of(rig: Rig, node: str) -> str:
+    return next(name for name, each in rig.boards.items() if each == node)
 
 
 def _starts(config: Obj) -> tuple[bool, bool]:

@@ -16,11 +16,12 @@ from kube32.console.findings import Place
 from kube32.formats.user_files import read_once
 from kube32.model.objects import Obj
 from kube32.testing import plan, preparing, step
+from kube32.testing.action import STOP
 from kube32.testing.history.readings import Reported
 from kube32.testing.incidents import Later
 from kube32.testing.not_yet import NotYet
 from kube32.testing.session import FAILURES, Session, message_of
-from kube32.testing.steps.control_plane import STOP
+from kube32.testing.steps.board import STOP_BOARD
 from kube32.testing.sweep import outputs as sweep_outputs
 from kube32.testing.sweep.outputs import Output, Period
 from kube32.testing.sweep.scenario import Stage, Timed
@@ -91,16 +92,12 @@ def replay(stage: Stage, steps: Sequence[Timed], end_ms: int, *, samples_reasons
             migrates = any(each.kind == "migrate" for each in steps)
             opened = replace(settings, setup=setup, is_open=True, is_virtual=True, may_migrate=migrates)
             run = preparing.silent_run(stage.folder, opened)
-            run.loses_no_node = not any(map(_is_outage, steps))
+            run.loses_no_node = not any(each.kind in (STOP, STOP_BOARD) for each in steps)
             run.script = partial(_follow, stage, steps, end_ms, samples_reasons, outcome)
             asyncio.run(preparing.run_one(run, stage.choices))
     except FAILURES as error:
         outcome.problem = outcome.problem or message_of(error)
     return outcome
-
-
-def _is_outage(timed: Timed) -> bool:
-    return timed.kind == STOP or (timed.kind == "power-cut" and "board" in (timed.step["power-cut"] or ""))
 
 
 async def _follow(
