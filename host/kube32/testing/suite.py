@@ -42,6 +42,8 @@ class TestFile:
     def output(self) -> Path:
         """The folder for what the test saves."""
         top = self.project / "build" / "test"
+        if self.name.startswith(f"{plan.FINDINGS.name}/"):  # the file itself has that path
+            return (top / self.name).with_suffix("")
         return top if self.is_main else top / self.name
 
     def files_of(self, side: str) -> Files:
