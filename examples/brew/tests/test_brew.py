@@ -58,6 +58,7 @@ def test_a_dead_probe_stops_the_heater(project):
 @pytest.mark.kube32(worker=True)
 @pytest.mark.parametrize(("day", "celsius"), [(1, 18), (5, 21), (7, 2)])
 def test_the_profile_continues_after_a_power_cut(project, day, celsius):
+    project.set("beer", temperature_c=18)
     project.clock("2027-03-01 12:00")
     project.publish("brew/start", "go")
     project.wait(mqtt="brew/status", within="2m")

@@ -17,7 +17,7 @@ from kube32.formats.user_files import read_once
 from kube32.model.objects import Obj
 from kube32.pytest import comparing, coverage, rehearsal, settings
 from kube32.pytest.bridge import Bridge, Work
-from kube32.testing import preparing
+from kube32.testing import preparing, step_checks
 from kube32.testing.action import Facts, Observation
 from kube32.testing.cabled.support import Unsupported
 from kube32.testing.costs import Costs
@@ -169,6 +169,10 @@ class Case:
             return "this step needs a board that is a worker; add @pytest.mark.kube32(worker=True)"
         if isinstance(action, Migrate) and self._facts.has_code and not plan.may_migrate:
             return "this step needs a second node; add @pytest.mark.kube32(migrates=True)"
+        for error in step_checks.unknown_values(
+            replace(plan, setup=self._setup, steps=[step]), self._facts.devices, {}
+        ):
+            return error.message.removeprefix(f"{step.summary}: ")
         return action.problem(self._facts)
 
     def _start(self) -> None:
@@ -181,6 +185,7 @@ class Case:
         except BaseException:
             self._is_explained = True
             raise
+        self.session.runs_apart = True
         if self._is_swept and (parts := self.session.rig.parts):
             parts.recorder = Recorder()
         self._judge(self.call(Session.start))
@@ -218,7 +223,10 @@ class Case:
 
     def _cannot_run(self, cause: str) -> NoReturn:
         __tracebackhide__ = True
-        message = f"this case cannot run on the {self._engine}: {cause}"
+        self._skip(f"this case cannot run on the {self._engine}: {cause}")
+
+    def _skip(self, message: str) -> NoReturn:
+        __tracebackhide__ = True
         if self._item.config.option.kube32_no_skips:
             pytest.fail(message, pytrace=False)
         raise pytest.skip.Exception(message, _use_item_location=True)
@@ -246,8 +254,11 @@ class Case:
             scenario = Scenario.of(session, self._choices, self._journal, length_ms, self.file.case)
             sweep = Sweep([scenario], self._settings.budget_s or 0, share=workers)
             results = asyncio.run(sweep.run())
+        print(*sweep.summary(), sep="\n")
         if problems := [problem for result in results for problem in result.problems]:
             pytest.fail("\n".join([*problems, *sweep.summary()]), pytrace=False)
+        if results[0].skipped:
+            self._skip(f"the sweep of faults has not run: {results[0].skipped}")
         if sweep.left_out:
             self._item.warn(pytest.PytestWarning(" ".join(sweep.summary())))
 

@@ -137,6 +137,8 @@ class Project:
     def publish(self, topic: str, payload: str | bytes = "", *, retain: bool = False) -> None:
         """Sends an MQTT message through the test's broker. It fails if nothing subscribes to the topic."""
         __tracebackhide__ = True
+        if not isinstance(payload, str | bytes | bytearray):
+            raise ValueError(f"a payload is text or bytes, and no {type(payload).__name__}; see json.dumps")
         written_as = "hex" if isinstance(payload, bytes | bytearray) else "text"
         self._take({"mqtt": {"topic": topic, "payload": payload, "format": written_as, "retain": retain}})
 

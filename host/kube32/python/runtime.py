@@ -1,5 +1,6 @@
 """Finds the runtime's module. A release wheel includes it; any other installation builds it once."""
 
+import atexit
 import hashlib
 import sys
 from dataclasses import dataclass
@@ -69,6 +70,7 @@ def _read(name: str) -> Runtime:
 @cache
 def compiler() -> Compiler:
     """Raises UserError, as `runtime` does."""
+    atexit.register(compiler.cache_clear)  # wasmtime cannot free a module once its own names are gone
     return Compiler(_read(_FLAT_MODULE).data, cache_dir() / "compiled")
 
 

@@ -62,6 +62,8 @@ class Session:
     """The steps of the plan that have run."""
     has_failed: bool = False
     """While it is true, steps are skipped."""
+    runs_apart: bool = False
+    """Whether the other engine takes the same steps at another time, so that the two cannot wait for each other."""
     _is_deployed: bool = False
     _reported_hosts: set[str] = field(default_factory=set)
 
@@ -105,6 +107,7 @@ class Session:
         """Adds what may explain a failure: the last pin changes, the end of the log, and the incidents."""
         rig = self.rig
         result.problems += await rig.last_pin_changes()
+        result.problems += rig.parts.unused() if rig.parts else ()
         has_nodes = rig.time.fault is None
         if has_nodes:
             await rig.monitor.poll()
@@ -156,7 +159,11 @@ class Session:
         rig = self.rig
         observation = await self._act(step, result) if step else await self._deploy()
         await rig.monitor.poll()
-        await rig.time.align(after_start=step is None or step.action.starts_pods)
+        has_started = step is None or step.action.starts_pods
+        if has_started and self.runs_apart:
+            # Both engines start a pod at the same whole second, but only one may report that at once.
+            await asyncio.sleep(0.001)
+        await rig.time.align(after_start=has_started)
         rig.verdicts.check_never()
         return observation
 

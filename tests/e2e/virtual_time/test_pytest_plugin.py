@@ -5,6 +5,7 @@ import re
 import shutil
 import subprocess
 import sys
+from pathlib import Path
 
 import pytest
 
@@ -69,6 +70,10 @@ def test_a_case_continues_after_an_expected_failure(project):
         project.device("heater off")
     with pytest.raises(ValueError, match="unknown Device; the project has air, heater"):
         project.device("heatr on")
+    with pytest.raises(ValueError, match="did you mean 'temperature_c'"):
+        project.set("air", temperature=1)
+    with pytest.raises(kube32.pytest.StepFailed, match="did you mean 'air'"):
+        project.set("aire", temperature_c=1)
     with pytest.raises(ValueError, match="worker=True"):
         project.step("stop-control-plane")
     project.step("redeploy")
@@ -129,6 +134,20 @@ def test_expected(project):
 """
     verdicts, printed = run_pytest(heating(tmp_path, cases, main_py=program))
     assert verdicts == {"test_hidden": "FAILED", "test_expected": "PASSED"}, printed
+
+
+def test_a_deployment_with_a_page_ends_at_the_same_time_on_both_engines(tmp_path):
+    devkit_program()
+    cases = """
+@pytest.mark.kube32(secrets={"PAGE_PASSWORD": "only for tests"})
+def test_deploy(project):
+    print("deployed at", project.now)
+"""
+    program = "from kube32 import route\n\nroute('/')(str)\n"
+    folder = heating(tmp_path, cases, devices_yaml=f"page: true\n{DEVICES}", main_py=program)
+    verdicts, printed = run_pytest(folder, "--kube32=both")
+    first, second = re.findall(r"^deployed at (.*)", printed, re.MULTILINE)
+    assert first == second and "FAILED" not in verdicts.values(), printed
 
 
 def test_a_difference_between_the_engines_fails_also_in_two_processes(tmp_path):
@@ -202,3 +221,12 @@ def test_the_example_passes_on_both_engines(tmp_path):
     )
     verdicts, printed = run_pytest(folder, "--kube32=both")
     assert list(verdicts.values()) == ["PASSED"] * 16, printed
+
+
+@pytest.mark.tier("nightly")
+def test_a_chargers_suite_passes_on_both_engines(tmp_path):
+    """It is C++ in PlatformIO's layout, with a gauge in Python."""
+    devkit_program()
+    folder = shutil.copytree(Path(__file__).with_name("charger"), tmp_path / "charger")
+    verdicts, printed = run_pytest(folder, "--kube32=both", "tests/cases.py")
+    assert list(verdicts.values()) == ["PASSED"] * 20, printed

@@ -95,7 +95,8 @@ def i2c(replies):
 @pytest.mark.parametrize(
     ("make", "message"),
     [
-        (lambda: Replying(0xAA), "address must be an integer from 0x08 to 0x77, not 170"),
+        (lambda: Replying(3), "address must be an integer from 0x08 to 0x77, not 3"),
+        (lambda: Replying(0xAA), "address 0xaa has 8 bits; give the 7-bit address 0x55"),
         (lambda: Replying("0x55"), "not '0x55'"),
         (lambda: Registers(-1, []), "cs must be an integer from 0 to"),
         (lambda: UartPart(0), "port must be an integer from 1 to 2, not 0"),

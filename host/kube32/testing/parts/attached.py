@@ -43,6 +43,7 @@ class AttachedParts:
         self._record = record
         self._node = node
         self._parts: dict[tuple[int, int], Part] = {}
+        self._used: set[tuple[int, int]] = set()
         self._has_changed = False
         self._arrivals: list[_Arrival] = []
         self._serials = itertools.count()
@@ -72,6 +73,11 @@ class AttachedParts:
         if self.recorder:
             self.recorder.detach(part, self._time.test_ms)
         self._has_changed = True
+
+    def unused(self) -> list[str]:
+        """Returns a line for each part that the board has never addressed, which may explain a failure."""
+        idle = (part for place, part in self._parts.items() if place not in self._used)
+        return [f"part: {part._title} has had no transfer" for part in idle]
 
     def close(self) -> None:
         """Releases the parts at the end of the test."""
@@ -113,6 +119,7 @@ class AttachedParts:
     # --- the buses ---
 
     def _answer(self, part: Part, argument: int, written: bytes) -> _Answer:
+        self._used.add(part._place)
         self._record.update()
         test_ms = self._record.pins.end_ms
         if written:

@@ -37,6 +37,8 @@ class I2cPart(Part, ABC):
     """A part that responds to a 7-bit address on the board's I2C buses."""
 
     def __init__(self, address: int) -> None:
+        if type(address) is int and 0x77 < address <= 0xEF:
+            raise ValueError(f"address {address:#04x} has 8 bits; give the 7-bit address {address >> 1:#04x}")
         _check_range("address", address, 0x08, 0x77, "0x08 to 0x77")
         super().__init__(Bus.I2C, address, f"at I2C address {address:#04x}")
         self.address = address

@@ -8,6 +8,7 @@ from kube32.client.board import RemoteBoard
 from kube32.console.errors import UserError
 from kube32.contract import text
 from kube32.contract.hardware import PARTS
+from kube32.formats.spelling import unknown
 from kube32.operations.board import actions, simulation
 from kube32.testing.cabled.stand_ins import StandIns
 from kube32.testing.changes import Change
@@ -149,7 +150,14 @@ class Inputs:
         if isinstance(change, bool):
             await simulation.connect(cluster, board, target, devices, is_plugged=change)
         else:
+            await self._check_known(board, target)
             await simulation.measure(cluster, board, target, change, devices)
+
+    async def _check_known(self, board: RemoteBoard, target: str) -> None:
+        """The board's own error would name only its parts."""
+        names = [*self._test.devices, *(await board.state()).get("parts", ()), "adc", "uart", "chip"]
+        if self._test.devices and target not in names:
+            raise UserError(str(unknown("Device or part", target, names)), 1)
 
 
 async def _apply(action: Input, board: RemoteBoard) -> None:

@@ -2,7 +2,7 @@
 
 import operator
 from collections.abc import Callable, Iterable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from kube32.model.devices import driver_of
 from kube32.model.objects import Obj, spec_of
@@ -113,7 +113,8 @@ def rule_sets_of(subject: Subject) -> list[RuleSet]:
 
 
 def intent_of(output: str, rule_sets: Sequence[RuleSet]) -> Intent:
-    rules = [rule for each in rule_sets for rule in each.rules]
+    numbered = (row for each in rule_sets for row in enumerate(each.rules, 1))
+    rules = [replace(rule, name=rule.name or f"rule {number}") for number, rule in numbered]
     uses = [
         (rule, action)
         for rule in rules
