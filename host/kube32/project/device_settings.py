@@ -1,6 +1,7 @@
 """Checks the spec.config of a built-in driver without a cluster. The driver's own k32_init judges the values."""
 
 import atexit
+import gc
 import re
 from collections.abc import Iterator
 from contextlib import closing, suppress
@@ -99,8 +100,17 @@ def _engine() -> "wasm.Engine":
     from kube32 import wasm  # slow to import
 
     engine = wasm.Engine(LIMITS)
-    atexit.register(engine.close)
+    atexit.register(_release, engine)
     return engine
+
+
+def _release(engine: "wasm.Engine") -> None:
+    """Frees the modules at the exit, because wasmtime cannot do that once its own names are gone."""
+    atexit.unregister(_release)
+    engine.close()
+    _module.cache_clear()
+    _engine.cache_clear()
+    gc.collect()
 
 
 @cache

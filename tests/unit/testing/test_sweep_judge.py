@@ -160,6 +160,13 @@ def test_either_member_of_an_interlock_may_win():
     assert judged(FROST % "", [(0, END)], [(0, 100)], **group) == [Breach.STAYS_OFF]
 
 
+def test_an_output_may_stay_on_if_the_fault_has_skipped_the_start_of_its_rival():
+    rule, fan = "{when: button.pressed, then: heater on}", ([(101, END)], [])
+    arguments = {"kind": Kind.OUTAGE, "reason": "rule", "fan": fan}
+    assert judged(rule, [(0, 101)], [(0, END)], interlocks="interlocks: [[heater, fan]]\n", **arguments) == []
+    assert judged(rule, [(0, 101)], [(0, END)], **arguments) == [Breach.STAYS_ON]
+
+
 def test_a_toggle_starts_from_the_state_that_the_fault_has_left():
     histories, click = ([(0, 500)], [(0, 100), (500, END)]), [(500, {"click": "button"})]
     toggle, off = (f"{{when: button.pressed, then: heater {verb}}}" for verb in ("toggle", "off"))

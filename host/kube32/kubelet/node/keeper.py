@@ -20,6 +20,7 @@ from kube32.kubelet.pods.registry import Registry
 from kube32.kubelet.pods.worker import PodWorker
 from kube32.model.objects import controller_of
 from kube32.model.policies import saved_every_s
+from kube32.system import virtual_time
 from kube32.system.disk import is_full
 
 _LOG = logging.getLogger(__name__)
@@ -44,7 +45,7 @@ class Keeper:
 
     async def resumed(self) -> None:
         """Returns when the pods that were saved at the last stop go on, except those that wait for something."""
-        if under_test.is_held():
+        if under_test.is_held() or (virtual_time.current and virtual_time.current.holds_pods):
             return
         await asyncio.gather(
             *(

@@ -55,6 +55,10 @@ class NodeClock(ClockSelector):
     def pod_unix_ms(self) -> int:
         return self.now_ms + self._turn.pod_offset_ms
 
+    @property
+    def holds_pods(self) -> bool:
+        return self._turn.holds_pods
+
     def wait_for_start(self, is_stopping: Callable[[], bool]) -> None:
         """For a container's thread. The containers of both kinds of node thus start at the same times."""
         step_ms = self._rules.start_step_ms

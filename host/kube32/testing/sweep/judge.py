@@ -237,8 +237,9 @@ class _OutputJudge:
             return True
         is_on = self._faulty.is_on(self._output.name, period.start_ms)
         rivals = [name for name in intent.partners if self._comparison.differs(name, around)]
-        if is_on:  # a hold returns when the member that had won is off
-            return bool(rivals and intent.holds)
+        if is_on:  # no member has turned it off, or its hold has returned because that member is off
+            was_on = self._faulty.is_on(self._output.name, self._fault.start_ms - 1)
+            return bool(rivals) and (bool(intent.holds) or (was_on and not self._is_restarted))
         return any(self._faulty.is_on(name, period.start_ms) for name in rivals)
 
     def _loses_override(self) -> bool:
