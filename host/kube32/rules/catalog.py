@@ -62,6 +62,10 @@ class Known:
         """Whether it has an action with these members. An unknown driver is assumed to."""
         return self.actions is None or (action in self.actions and {*members} <= self.actions[action].keys())
 
+    def is_set(self, key: str) -> bool:
+        """Whether a flag of spec.config is true."""
+        return str(self.config.get(key)).lower() in ("on", "true", "1")
+
     def setting(self, key: str, default: float) -> float:
         """A number of spec.config."""
         try:

@@ -27,7 +27,7 @@ _COMPARISONS = {
 }
 _MIRRORED = {fmt.OP_LESS: fmt.OP_MORE, fmt.OP_MORE: fmt.OP_LESS, fmt.OP_EQUAL: fmt.OP_EQUAL}
 _TEXT_UNITS = ("uid", "text", "string", "str")
-_HEALTHY = "healthy"
+_HEALTHY, _PRESENT = "healthy", "present"
 NO_EXCLAMATION = "'!' does not negate; write 'not', as in 'not door.open'"
 
 
@@ -51,13 +51,25 @@ def _alternative(words: Words) -> list[list[Term]]:
     while words.accept("and"):
         terms.append(_term(words))
     if not words.accept("changes"):
-        return [terms]
+        return [_with_presence(terms, words)]
     if len(terms) > 1 or words.next == "and":
         raise UserError("'changes' cannot be joined with 'and'; put other conditions in 'if'")
     if terms[0].op == fmt.OP_AT:
         raise UserError("'at' is only a moment; remove 'changes'")
     words.has_changes = True
     return [terms, [replace(terms[0], is_negated=not terms[0].is_negated)]]
+
+
+def _with_presence(terms: list[Term], words: Words) -> list[Term]:
+    """A reader keeps its last tag, so a comparison of that tag also requires it to be present, unless it says so."""
+    readings = [term.left for term in terms if term.left]
+    for device in dict.fromkeys(each.device for each in readings if each.kind == fmt.READING_TEXT):
+        units = words.devices[device].readings or {}
+        compares_tag = any(each.device == device and units.get(each.name) == "uid" for each in readings)
+        present = Reading(device, _PRESENT)
+        if compares_tag and _PRESENT in units and present not in readings:
+            terms = [*terms, Term(fmt.OP_TRUE, present)]
+    return terms
 
 
 def _term(words: Words) -> Term:

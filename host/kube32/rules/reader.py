@@ -12,7 +12,7 @@ from pathlib import Path
 import yaml
 
 from kube32.console.errors import UserError
-from kube32.console.findings import FIRST_ERROR, Errors, Finding, Place
+from kube32.console.findings import FIRST_ERROR, Errors, Place
 from kube32.formats.spelling import quoted, unknown
 from kube32.formats.text_files import TextError
 from kube32.formats.yaml_io import fields
@@ -20,7 +20,7 @@ from kube32.formats.yaml_io.nodes import error_at
 from kube32.formats.yaml_io.scalars import NULL
 from kube32.model.names import is_dns_label
 from kube32.model.objects import Obj
-from kube32.rules import _sun, meaning, periods, sequences, traps, zone_database
+from kube32.rules import _sun, contradictions, meaning, periods, sequences, traps, zone_database
 from kube32.rules import format as fmt
 from kube32.rules.actions import parse_actions
 from kube32.rules.catalog import Known, _Catalog, known
@@ -478,12 +478,11 @@ def read(
         fields.sequence(given["interlocks"], "'interlocks'", _MAX_INTERLOCKS) if "interlocks" in given else []
     )
     earlier_errors, interlocks = errors.error_count, []
-    warnings: list[Finding] = []
     for group in groups:
         with errors.tolerated():
             interlocks.append(_interlock(group, devices))
-            line = group.start_mark.line + 1
-            warnings += [replace(each, line=line) for each in traps.in_interlock(interlocks[-1], devices)]
+            for mistake in contradictions.in_interlock(interlocks[-1], devices):
+                raise error_at(group, mistake)
     rule_set = replace(rule_set, interlocks=tuple(interlocks))
     nodes = fields.sequence(given["rules"], "'rules'", fmt.MAX_RULES) if "rules" in given else []
     devices.rule_names = _rule_names(nodes)
@@ -492,7 +491,10 @@ def read(
         for rule in written:
             for mistake in meaning.lone_offs(rule, written):
                 errors.report(TextError(mistake, rule.source["line"]))
-    warnings += [
+    for rule in written:
+        for mistake in contradictions.in_rule(rule, devices):
+            errors.report(TextError(mistake, rule.source["line"]))
+    warnings = [
         replace(each, line=rule.source["line"])
         for rule in written
         for each in traps.in_rule(rule, written, devices)

@@ -17,13 +17,9 @@ _LONG_SEQUENCE_MS = 60_000
 _warning, _note = Place().warning, Place().note  # the reader adds the rule's place
 
 
-def _is_set(device: Known, key: str) -> bool:
-    return str(device.config.get(key)).lower() in ("on", "true", "1")
-
-
 def in_rule(rule: Rule, rules: Sequence[Rule], devices: Mapping[str, Known]) -> Iterator[Finding]:
     """The warnings for one of `rules`, as they were written."""
-    yield from _in_conditions(rule, rules, devices)
+    yield from _in_conditions(rule, rules)
     for at, action in enumerate(rule.actions):
         if not action.device:
             continue
@@ -32,7 +28,7 @@ def in_rule(rule: Rule, rules: Sequence[Rule], devices: Mapping[str, Known]) -> 
         is_block = holds and action.kind != fmt.DO_ON
         if action.fade_ms is not None and not is_block and not device._can_fade:
             yield _note(_no_fade(device))
-        if rule.override_ms and _is_set(device, "restore"):
+        if rule.override_ms and device.is_set("restore"):
             yield _warning(
                 f"a power cut ends the override, although {device.name} has 'restore'; a flag in 'if' would last"
             )
@@ -42,16 +38,6 @@ def in_rule(rule: Rule, rules: Sequence[Rule], devices: Mapping[str, Known]) -> 
                 f"the driver of {device.name} has no time limit, so it stays on if the rules stop; "
                 + device.upgrade_advice
             )
-
-
-def in_interlock(members: Sequence[str], devices: Mapping[str, Known]) -> Iterator[Finding]:
-    """The warning for members that would all turn on when their drivers start."""
-    starting_on = [name for name in members if _is_set(devices[name], "initial")]
-    if len(starting_on) > 1:
-        yield _warning(
-            f"{' and '.join(starting_on)} have 'initial: true', but only the one whose driver starts last "
-            "stays on; keep the setting for one of them"
-        )
 
 
 def _no_fade(device: Known) -> str:
@@ -78,7 +64,7 @@ def _has(condition: Condition, op: int) -> bool:
     return any(term.op == op for terms in condition for term in terms)
 
 
-def _in_conditions(rule: Rule, rules: Sequence[Rule], devices: Mapping[str, Known]) -> Iterator[Finding]:
+def _in_conditions(rule: Rule, rules: Sequence[Rule]) -> Iterator[Finding]:
     holds, kinds = rule.flags & fmt.RULE_HOLDS, [action.kind for action in rule.actions]
     if not holds and "for" in rule.source and _has(rule.condition, fmt.OP_BETWEEN):
         yield _warning("'if' is checked only once, when 'for' ends; join the period to 'when' with 'and'")
@@ -91,15 +77,6 @@ def _in_conditions(rule: Rule, rules: Sequence[Rule], devices: Mapping[str, Know
             yield _note(
                 "'if' does not stop a sequence that has begun; to end it early, add a rule with 'stop NAME'"
             )
-    for terms in rule.when:
-        for term in terms:
-            if term.left and term.left.kind == fmt.READING_TEXT:
-                name, others = term.left.device, [each.left for each in terms if each.left]
-                is_guarded = any((each.device, each.name) == (name, "present") for each in others)
-                if "present" in (devices[name].readings or ()) and not is_guarded:
-                    yield _warning(
-                        f"{name}.{term.left.name} keeps its value, so it fires only once; add '{name}.present and'"
-                    )
 
 
 def _in_members(body: Obj, device: Known) -> Iterator[Finding]:
@@ -135,10 +112,3 @@ def _in_held(action: Action, device: Known) -> Iterator[Finding]:
 def _in_sent(action: Action, device: Known) -> Iterator[Finding]:
     body = json.loads(action.argument) if isinstance(action.argument, str) else {}
     yield from _in_members(body, device)
-    amount = action.value / 1000 if action.kind == fmt.DO_ADD else body.get("value")
-    if action.text.startswith("add ") and isinstance(amount, int | float) and device.config:
-        step = device.setting("step", 1)
-        if round(amount * 1000) % max(1, round(step * 1000)):
-            yield _warning(
-                f"{amount:g} is not a multiple of the step of {device.name}, {step:g}; change one of them"
-            )

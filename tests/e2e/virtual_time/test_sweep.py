@@ -91,22 +91,6 @@ rules:
         ),
         {"valve-turns-on-power-cut", "valve-turns-on-redeployment"},
     ),
-    "an old tag": (
-        project(
-            """devices:
-  reader: {driver: rfid}
-  shut: {driver: button, pins: {pin: 6}}
-  lock: {driver: switch, pins: {pin: 17}}""",
-            """rules: [{when: 'reader.tag == "04a1b2c3"', then: lock on}, {when: shut.pressed, then: lock off}]""",
-            """steps:
-- set: {reader: {tag: 04a1b2c3}}
-- wait: {pin: 17=high}
-- set: {reader: {tag: none}}
-- click: shut
-- wait: {pin: 17=low}""",
-        ),
-        {"lock-turns-on-redeployment"},
-    ),
     "an override": (
         project(
             HEATING % RESTORE,
@@ -176,6 +160,24 @@ def test_a_correct_thermostat_has_no_finding(tmp_path):
     folder = write(tmp_path / "heating", **project(HEATING % "", rules, COLD_THEN_WARM))
     printed = passes(folder, "--faults")
     assert "The sweep ran 10 trials" in printed and "0 findings" in printed
+
+
+@pytest.mark.tier("nightly")
+def test_a_tag_that_has_left_opens_no_lock(tmp_path):
+    files = project(
+        """devices:
+  reader: {driver: rfid}
+  shut: {driver: button, pins: {pin: 6}}
+  lock: {driver: switch, pins: {pin: 17}}""",
+        """rules: [{when: 'reader.tag == "04a1b2c3"', then: lock on}, {when: shut.pressed, then: lock off}]""",
+        """steps:
+- set: {reader: {tag: 04a1b2c3}}
+- wait: {pin: 17=high}
+- set: {reader: {tag: none}}
+- click: shut
+- wait: {pin: 17=low}""",
+    )
+    assert "0 findings" in passes(write(tmp_path / "door", **files), *FIRMWARE, "--faults")
 
 
 def test_a_budget_says_what_it_left_out(tmp_path):

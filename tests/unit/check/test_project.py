@@ -98,7 +98,7 @@ devices:
   down: {driver: switch, pins: {pin: 5}, config: {initial: true}}
   fan: {driver: switch, pins: {pin: 6}}
 """
-    rules = "interlocks:\n- [up, fan]\n- [up, down]  # warning: up and down have 'initial: true'"
+    rules = "interlocks:\n- [up, fan]\n- [up, down]  # error: up and down have 'initial: true'"
     assert_marked(tmp_path, {"devices.yaml": devices, "rules.yaml": rules})
 
 

@@ -81,7 +81,10 @@ def test_the_example_fires_and_logs_each_cause():
 )
 def test_conditions(condition, holds):
     text = rules(f"while: {condition}, then: relay on")
-    assert Rig(text, attic={"temperature_c": -2.5}, reader={"tag": "04a1"}).is_on("relay") == holds
+    assert (
+        Rig(text, attic={"temperature_c": -2.5}, reader={"tag": "04a1", "present": True}).is_on("relay")
+        == holds
+    )
 
 
 def test_a_sequence_waits_and_starts_again_when_it_is_triggered_again():

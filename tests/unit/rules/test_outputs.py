@@ -249,8 +249,8 @@ def test_a_live_total_outranks_the_saved_one():
 
 def test_a_tag_that_is_null_is_neither_equal_nor_unequal():
     site = Site(rules('when: reader.tag != "04a1", then: relay on'))
-    assert site.reasons() == ["idle: reader.tag is null"]
-    site.set("reader", tag="05")
+    assert site.reasons() == ["idle: reader.tag is null, not reader.present"]
+    site.set("reader", tag="05", present=True)
     assert site.level("relay") == 100
 
 

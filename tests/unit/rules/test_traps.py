@@ -30,16 +30,6 @@ HEAD = "timezone: UTC\nnumbers: {level: {step: 1}}\nrules:\n- {when: pir.detecte
             "name: a, when: at 06:00, if: not door.open, then: [fan on for 9m, wait 4m, valve on for 4m]}\n"
             "- {when: door.open, then: stop a",
         ),
-        (
-            'when: reader.tag == "04", then: relay on for 1s',
-            "add 'reader.present and'",
-            'when: reader.present and reader.tag == "04", then: relay on for 1s',
-        ),
-        (
-            "when: door.open, then: level add -0.5",
-            "-0.5 is not a multiple",
-            "when: door.open, then: level add -2",
-        ),
     ],
 )
 def test_a_trap_gets_one_warning_with_its_line_and_the_better_form_gets_none(trap, advice, better):

@@ -140,7 +140,9 @@ class _Rules:
     def draw(self):
         project, chance = self.project, self.chance
         if chance.random() < 0.45:
-            project.interlock = tuple(project.outputs[: chance.choice((2, 2, 3))])
+            members = tuple(project.outputs[: chance.choice((2, 2, 3))])
+            if sum(each.initial for each in members) < 2:  # the compiler refuses more
+                project.interlock = members
         count = chance.randint(2, 5)
         for _ in range(10 * count):
             if len(project.rules) < count:
