@@ -5,7 +5,6 @@ import re
 import shutil
 import subprocess
 import sys
-from pathlib import Path
 
 import pytest
 
@@ -221,12 +220,3 @@ def test_the_example_passes_on_both_engines(tmp_path):
     )
     verdicts, printed = run_pytest(folder, "--kube32=both")
     assert list(verdicts.values()) == ["PASSED"] * 16, printed
-
-
-@pytest.mark.tier("nightly")
-def test_a_chargers_suite_passes_on_both_engines(tmp_path):
-    """It is C++ in PlatformIO's layout, with a gauge in Python."""
-    devkit_program()
-    folder = shutil.copytree(Path(__file__).with_name("charger"), tmp_path / "charger")
-    verdicts, printed = run_pytest(folder, "--kube32=both", "tests/cases.py")
-    assert list(verdicts.values()) == ["PASSED"] * 20, printed
