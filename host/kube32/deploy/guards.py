@@ -9,7 +9,6 @@ from collections import defaultdict
 from collections.abc import Collection, Iterable
 from contextlib import suppress
 from dataclasses import dataclass
-from functools import partial
 
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
@@ -116,41 +115,47 @@ def check_limits(plan: Plan, descriptions: dict[str, Obj]) -> None:
             )
 
 
-async def returns(
-    cluster: Cluster, summaries: dict[str, Obj], after: dict[str, Obj], deleted: Collection[str] = ()
-) -> list[str]:
-    """Names each suspended "on" that returns once the rules are as in `after`, except on the `deleted` Devices."""
-    old, new = _words_in(summaries), _words_in(after)
-    return [
-        f"{output.name} turns on again: it was on before its block, which is removed"
-        for output in await _unguarded(cluster, old, new)
-        if output.report.get("resumes") and output.name.partition(".")[0] not in deleted
-    ]
-
-
 async def add_preparations(
-    actions: Actions,
-    cluster: Cluster,
-    summaries: dict[str, Obj],
-    after: dict[str, Obj],
-    deleted: list[Obj],
-    unlisted: Collection[str] = (),
+    actions: Actions, cluster: Cluster, summaries: dict[str, Obj], after: dict[str, Obj], deleted: list[Obj]
 ) -> None:
     """Call it before the actions that change rules. The `deleted` Devices stop only after those.
 
-    No "on" returns to them, or to an `unlisted` one ("device/NAME") that loses a guard.
+    No suspended "on" returns to them, or to an output that loses its last block, whose cause may still be there.
     """
     old, new = _words_in(summaries), _words_in(after)
-    unguarded = _devices_in(word for word in old if word not in new)
-    names = set(map(name_of, deleted)) | {name for name in unguarded if f"device/{name}" in unlisted}
-    actions.findings.warn(*await returns(cluster, summaries, after, names))
-    actions.add(partial(_cancel_returns, cluster, names & _devices_in(old)))
+    names = set(map(name_of, deleted))
+    actions.findings.warn(
+        *(
+            _dropped(output)
+            for output in await _unguarded(cluster, old, new)
+            if output.report.get("resumes") and output.name.partition(".")[0] not in names
+        )
+    )
+
+    async def prepare() -> None:
+        await _cancel_returns(await _read(cluster, names & _devices_in(old)))
+        await drop_returns(cluster, summaries, after)
+
+    actions.add(prepare)
 
 
-async def _cancel_returns(cluster: Cluster, devices: set[str]) -> None:
-    for output in await _read(cluster, devices):
-        if output.report.get("resumes"):
-            await output.remote.act({"action": "set", "on": False, "rule": REMOVAL["block"]["rule"]})
+async def drop_returns(cluster: Cluster, summaries: dict[str, Obj], after: dict[str, Obj]) -> list[str]:
+    """Cancels the suspended "on" of each output that loses its last block. Returns a sentence for each."""
+    outputs = await _unguarded(cluster, _words_in(summaries), _words_in(after))
+    return [_dropped(output) for output in await _cancel_returns(outputs)]
+
+
+def _dropped(output: Output) -> str:
+    return (
+        f"{output.name} stays off: it was on before its block, which is removed; turn it on if that is safe"
+    )
+
+
+async def _cancel_returns(outputs: list[Output]) -> list[Output]:
+    suspended = [output for output in outputs if output.report.get("resumes")]
+    for output in suspended:
+        await output.remote.act({"action": "set", "on": False, "rule": REMOVAL["block"]["rule"]})
+    return suspended
 
 
 async def release(cluster: Cluster, rules: str, before: Obj, after: Obj) -> None:

@@ -42,7 +42,7 @@ async def delete(cluster: Cluster, written: str) -> None:
     async with lock.held(cluster, await lock.subject_of_rules(cluster, name)):
         summaries = {labels_of(each)[LABEL]: each for each in found["ConfigMap"]}
         others = {key: each for key, each in summaries.items() if key != name}
-        cluster.findings.warn(*await guards.returns(cluster, summaries, others))
+        cluster.findings.warn(*await guards.drop_returns(cluster, summaries, others))
         await stop(cluster, name)
         for number in [each for each in found["Device"] if labels_of(each)[LABEL] == name]:
             await cluster.client.delete("Device", name_of(number), cluster.namespace)

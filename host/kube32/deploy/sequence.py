@@ -73,7 +73,7 @@ async def actions_for(cluster: Cluster, plan: Plan, report: Report) -> Actions:
         if change.stops_first:
             replacing.add_stop(actions, cluster, found, change, "until the Devices and rules run")
     await guards.add_preparations(
-        actions, cluster, found.summaries, guards.summaries_after(plan), plan.deleted, plan.unlisted
+        actions, cluster, found.summaries, guards.summaries_after(plan), plan.deleted
     )
     announcement = guards.Announcement(cluster, plan, plan.rules) if plan.rules else None
     if announcement:

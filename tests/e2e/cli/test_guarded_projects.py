@@ -82,24 +82,29 @@ def test_an_unlisted_output_does_not_return_when_its_block_goes(house):
     deploy(house, "well", {"pump": switch(PUMP, initial=True), "lamp": switch(LAMP)}, DRY)
     has_reason(house, "pump", "blocked")
     said = deploy(house, "well", {"lamp": switch(LAMP)}, DRY.replace("block pump", "block lamp"))
-    assert "no longer lists device/pump" in said and "turns on again" not in said
+    assert "no longer lists device/pump" in said and "pump stays off" in said
     house.wait(f"{CORE}/pods/pump-driver/proxy/", lambda report: report["reason"] != "blocked")
     assert not was_on(house, PUMP)
     assert house.cluster.cli("devices", "set", "pump", "on") == "device/pump on=true\n"
 
 
-def test_removing_a_block_releases_the_output_and_names_what_returns(house, tmp_path):
+def test_removing_a_block_releases_the_output_and_drops_its_suspended_on(house, tmp_path):
     cli, devices = house.cluster.cli, {"pump": switch(PUMP, initial=True)}
     second = tmp_path / "leak.yaml"
     second.write_text("flags: {wet: {initial: on}}\nrules: [{name: leak, while: wet, then: block pump}]")
     deploy(house, "well", devices, DRY)
     cli("rules", "apply", str(second))
     has_reason(house, "pump", "blocked")
-    assert "turns on again" not in deploy(house, "well", devices, "flags: {dry: {initial: on}}")
+    assert "stays off" not in deploy(house, "well", devices, "flags: {dry: {initial: on}}")
     assert "device pump: blocked by " in cli("devices", "set", "pump", "on", code=1)
     assert not was_on(house, PUMP)
 
-    assert "pump turns on again: it was on before its block" in cli("rules", "delete", "leak", code=None)
+    assert "pump stays off: it was on before its block" in cli("rules", "delete", "leak", code=None)
+    house.wait(
+        f"{CORE}/pods/pump-driver/proxy/", lambda report: report["reason"] not in ("blocked", "no_verdict")
+    )
+    assert not was_on(house, PUMP)
+    cli("devices", "set", "pump", "on")
     house.turns("card", PUMP, True)
 
 
