@@ -193,7 +193,13 @@ class Announcement:
     def _added(self) -> list[str]:
         urgent = {step.name for step in self.plan.steps if step.restarts} | self._inherited
         new = [word for word in guards_in(self.rules.summary) if word not in guards_in(self._earlier)]
-        return [word for word in new if _devices_in([word]) & urgent]
+        return list(dict.fromkeys(self._widened(word) for word in new if _devices_in([word]) & urgent))
+
+    def _widened(self, word: str) -> str:
+        """A new driver may not have told its outputs yet. A block then guards all, because it may misspell one."""
+        device, _, output = word.partition(".")
+        is_known = device in self.plan.descriptions or device in self.plan.inventory.devices
+        return word if is_known or output == MAIN or "," in word else f"{device}.{ALL}"
 
     async def store(self) -> None:
         """Run it before any rules stop and any driver starts."""

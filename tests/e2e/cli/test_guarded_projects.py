@@ -274,3 +274,34 @@ def test_a_power_cut_keeps_a_deployed_guard(own_cluster, tmp_path, monkeypatch):
     assert not any(change.duty for change in pins.of("card", PUMP))
     own_cluster.cli("devices", "set", "dry", "off")
     house.turns("card", PUMP, True)
+
+
+def test_refused_rules_leave_the_outputs_of_a_new_driver_off(house):
+    """Only the running driver tells its outputs, so the misspelled block is refused after it has started."""
+    relays = """from kube32 import driver
+from machine import Pin
+
+def setup(names):
+    pins = [Pin(driver.pin(name), Pin.OUT) for name in names]
+
+    @driver.outputs(*names)
+    def switch(index, on):
+        pins[index].value(on)
+
+setup(("pump", "lamp"))
+"""
+    board = {"driver": "relays.py", "pins": {"pump": PUMP, "lamp": LAMP}, "config": {"pump.initial": True}}
+    rules = "flags: {dry: {initial: on}}\nrules: [{name: dry run, while: dry, then: block board.%s}]"
+    folder = Path(house.write("well", {"board": board}, rules % "pmup"))
+    (folder / "relays.py").write_text(relays)
+    assert "pmup" in house.cluster.cli("deploy", str(folder), "--node", "card", code=2)
+    assert not was_on(house, PUMP)
+
+    (folder / "rules.yaml").write_text(rules % "pump")
+    house.cluster.cli("deploy", str(folder), "--node", "card", code=None)
+    house.wait(
+        f"{CORE}/pods/board-driver/proxy/outputs/lamp", lambda report: report["reason"] != "no_verdict"
+    )
+    house.cluster.cli("devices", "set", "board.lamp", "on")
+    house.turns("card", LAMP, True)
+    assert not was_on(house, PUMP)
