@@ -1,6 +1,6 @@
 """The MQTT steps of kube32-cli test --port, with k32node behind the model of a serial port."""
 
-from tests.conformance.test_projects_on_a_cable import desk as desk
+from tests.conformance.desk import desk as desk
 
 LAMP = {
     "devices.yaml": "devices:\n  lamp: {driver: switch, pins: {pin: 15}}\n",
