@@ -194,7 +194,8 @@ class Project:
             )
 
         async def add(session: Session) -> None:
-            session.rig.models.add(period_ms, lambda: bridge.call_back(lambda: model(period_ms / 1000)))
+            async with session.rig.models.lock:
+                session.rig.models.add(period_ms, lambda: bridge.call_back(lambda: model(period_ms / 1000)))
 
         self._case.call(add)
 

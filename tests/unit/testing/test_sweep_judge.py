@@ -124,6 +124,12 @@ def test_an_on_outlives_its_dead_sensor_only_by_choice(rules, reason, found):
     assert judged(rules, [(0, 250)], [(0, 405)], kind=DEAD, reason=reason) == found
 
 
+def test_a_programs_on_is_not_a_persons():
+    histories, fault = ([(0, 250)], [(0, 405)]), {"kind": DEAD, "reason": "manual", "has_program": True}
+    assert judged("", *histories, **fault) == [Breach.STAYS_ON]
+    assert judged("", *histories, inputs=[(0, {"device": "heater on"})], **fault) == []
+
+
 def test_a_failsafe_is_held_to_its_word():
     keep, on = FROST % ", failsafe: keep", FROST % ", failsafe: on"
     assert judged(FROST % "", [(0, END)], [(0, 103), (405, END)], kind=DEAD) == []

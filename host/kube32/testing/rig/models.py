@@ -25,7 +25,7 @@ class Models:
         self._task: asyncio.Task[None] | None = None
 
     def add(self, period_ms: int, step: Callable[[], Awaitable[None]]) -> None:
-        """The first call of `step` comes after one period. Call this only while no model runs."""
+        """The first call of `step` comes after one period. The caller holds the lock."""
         self._models.append(_Model(step, period_ms, self._time.test_ms + period_ms))
         self.close()
         self._task = asyncio.create_task(self._follow())

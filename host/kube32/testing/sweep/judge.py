@@ -202,6 +202,9 @@ class _OutputJudge:
         samples = self._reference.reasons.get(self._output.name, [])
         during = [each for each in samples if self._fault.start_ms <= each.at_ms <= self._fault.end_ms]
         is_manual = any(each.code == "manual" for each in (self._reason, *during))
+        if self._leeway.has_program:  # a driver takes the program's commands for a person's
+            commands = (str(each.step.get("device")).split()[0] for each in self._trial.steps)
+            is_manual &= self._output.name in commands
         rules = (*self._intent.holds, *self._intent.blocks)
         return is_manual or any(rule.flags & _FAILSAFES for rule in rules)
 

@@ -7,7 +7,7 @@ import sys
 import time
 from collections import Counter
 from collections.abc import Callable, Hashable, Sequence
-from concurrent.futures import ProcessPoolExecutor
+from concurrent.futures import BrokenExecutor, ProcessPoolExecutor
 from dataclasses import dataclass, field
 from functools import partial
 from itertools import zip_longest
@@ -27,6 +27,7 @@ from kube32.testing.sweep.scenario import Scenario, Timed
 
 SIDE = "faults"
 _PROGRESS_S = 5
+_MOST_WORKERS = 61  # Windows allows no more
 _LONGEST_DELAY_MS = 2 * 3_600_000
 
 
@@ -51,7 +52,7 @@ class Sweep:
     def __init__(self, scenarios: Sequence[Scenario], budget_s: float, share: int = 1) -> None:
         self._scenarios = scenarios
         self._budget_s = budget_s
-        self._workers = max(1, (os.process_cpu_count() or 1) // share)
+        self._workers = min(max(1, (os.process_cpu_count() or 1) // share), _MOST_WORKERS)
         self._begun_s = self._told_s = time.monotonic()
         self._total = self._done = self._finding_count = 0
         self.left_out: Counter[Kind] = Counter()
@@ -69,6 +70,8 @@ class Sweep:
             print(f"{SIDE:10} {self._total} trials on {self._workers} cores", file=sys.stderr, flush=True)
             await asyncio.gather(*(self._work(pending) for _ in range(self._workers)))
             self.left_out = Counter(trial.kind for _, trial in pending)
+        except BrokenExecutor:
+            raise UserError("a process of the sweep has been killed; the computer may lack memory") from None
         finally:
             self._pool.terminate_workers()
         return [result for each in subjects for result in self._report(each)]
