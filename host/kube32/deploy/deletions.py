@@ -128,7 +128,7 @@ def _prune_hazards(plan: Plan) -> str:
     unlisted = [obj for obj in plan.inventory.objects if title(obj) in plan.unlisted]
     doomed = [obj for obj in unlisted if not other_owners(obj, plan.project)]
     uses = [f"{user} still uses {title(obj)}" for obj in doomed for user in _users_of(plan, obj)]
-    return ", and ".join(filter(None, [*uses, plan.prune_hazard]))
+    return ", and ".join(uses)
 
 
 def _users_of(plan: Plan, used: Obj) -> list[str]:

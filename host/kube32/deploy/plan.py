@@ -126,8 +126,6 @@ class Plan:
     """The shortages that one of the `findings` already has as its cause."""
     kept: set[str] = field(default_factory=set)
     """Objects that the files do not list, but that this plan still uses, as in "secret/NAME"."""
-    prune_hazard: str = ""
-    """What --prune would do to them."""
     page: Page | None = None
     descriptions: dict[str, Obj] = field(default_factory=dict)
     """What the project's Python drivers will describe, for those whose source makes it certain."""

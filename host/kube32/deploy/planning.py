@@ -85,7 +85,7 @@ async def _make(cluster: Cluster, wanted: Wanted, options: Options) -> Plan:
         from kube32.deploy.fit import python_memory
 
         plan.findings.extend(python_memory.warnings(wanted))
-    await secret_plan.add(cluster, plan, wanted, options)
+    await secret_plan.add(cluster, plan, wanted)
     await _add_devices(cluster, plan, wanted)
     owners.check_devices(plan, rules)
     if wanted.rules:

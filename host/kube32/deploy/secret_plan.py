@@ -4,7 +4,7 @@ from kube32.client.cluster import Cluster
 from kube32.console.errors import UserError
 from kube32.deploy import placement, workloads
 from kube32.deploy.consents import Consent
-from kube32.deploy.plan import Options, Plan
+from kube32.deploy.plan import Plan
 from kube32.model.objects import Obj, annotation, name_of
 from kube32.model.projects import owners_of
 from kube32.operations import objects
@@ -12,18 +12,13 @@ from kube32.project import secrets as project_secrets
 from kube32.project.wanted import Wanted
 
 
-async def add(cluster: Cluster, plan: Plan, wanted: Wanted, options: Options) -> None:
+async def add(cluster: Cluster, plan: Plan, wanted: Wanted) -> None:
     """Plans the Secret, and gives it to its readers."""
     deployed = _deployed(plan, wanted)
     if wanted.secrets is not None:
         await _add_from_file(cluster, plan, wanted, wanted.secrets, deployed)
-    elif deployed and not options.prune:
+    elif deployed:
         await _keep(cluster, plan, wanted, deployed)
-    elif deployed and (readers := _readers(wanted, deployed)):
-        plan.findings.warn(
-            f"--prune deletes secret/{name_of(deployed)}, because there is no {project_secrets.FILE}; "
-            f"{readers} will restart without its values"
-        )
 
 
 def _deployed(plan: Plan, wanted: Wanted) -> Obj:
@@ -53,14 +48,11 @@ def _readers(wanted: Wanted, secret: Obj) -> str:
 
 
 async def _keep(cluster: Cluster, plan: Plan, wanted: Wanted, secret: Obj) -> None:
-    """Without the file, as in a new clone, the project keeps using its Secret."""
+    """Without the file, as in a new clone, the project keeps using its Secret. Not even --prune deletes it."""
     subject, readers = objects.short_title(secret), _readers(wanted, secret)
     if not readers:
         return
-    plan.prune_hazard = f"{subject} would be deleted too, because there is no {project_secrets.FILE}"
-    plan.findings.warn(
-        f"there is no {project_secrets.FILE}, so {subject} is kept for {readers}; restore the file before you prune"
-    )
+    plan.findings.warn(f"there is no {project_secrets.FILE}, so {subject} is kept for {readers}")
     plan.kept.add(subject)
     if plan.project not in owners_of(secret):
         manifest = project_secrets.manifest(name_of(secret), secret.get("data", {}), secret)

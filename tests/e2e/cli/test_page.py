@@ -102,8 +102,8 @@ def test_the_page_follows_its_project(own_cluster):
 
     before = house.snapshot()
     assert "is kept for the page" in cluster.cli("deploy", heating(house, password=""), code=None)
+    assert "is kept for the page" in cluster.cli("deploy", heating(house, password=""), "--prune", code=None)
     assert house.snapshot() == before
-    assert "needs a password" in house.refusal("deploy", heating(house, password=""), "--prune")
 
     blocking = (
         readme_file("rules.yaml") + "- {name: summer, while: air.humidity_pct > 0, then: block heater}\n"

@@ -257,9 +257,8 @@ def test_a_secret_is_deleted_only_on_purpose(house, tmp_path):
     said = house.refusal("deploy", folder, "--prune")
     assert "the value must be text" in said and "left out" not in said
     (tmp_path / "safe/secrets.yaml").unlink()
-    assert "deployment/safe will restart without its values" in cli(
-        "deploy", folder, "--prune", "--plan", code=None
-    )
+    assert "secret/safe-secrets is kept for deployment/safe" in cli("deploy", folder, "--prune", code=None)
+    assert ask(house.cluster, "safe")[1] == "mine"
     (tmp_path / "safe/main.py").write_bytes(bytes(100))
     assert "main.py:1: found a NUL character" in house.refusal("deploy", folder, "--prune")
     assert uids(house) == pods
