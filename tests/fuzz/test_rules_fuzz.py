@@ -36,7 +36,7 @@ SEQUENCES = """interlocks: [[valve, fan]]
 rules:
 - {while: door.open, then: block pump}
 - {name: cycle, when: button.pressed, then: [valve on for 3s, wait 3s, fan on, wait 1s, fan off]}
-- {while: valve.on or fan.on or cycle.running, then: pump on}
+- {while: valve.on or fan.on or cycle.running, then: pump on without limit}
 - {when: door.open, then: [stop cycle, lamp off]}
 """
 

@@ -48,10 +48,34 @@ static int is_day_of(const Term *term, uint32_t day) {
     return term->days >> (day + 3) % 7 & 1; // 1970 began on a Thursday
 }
 
-// Whether the last start of a time term, on one of its days, is less than `minutes` ago.
+// Whether a start of a time term, on one of its days, is less than `minutes` ago.
 static int started_within(const Term *term, uint32_t minutes) {
-    uint32_t since_start = minute - ((uint32_t)term->value >> 16);
-    return since_start % DAY_MINUTES < minutes && is_day_of(term, since_start / DAY_MINUTES);
+    const uint32_t since_start = minute - ((uint32_t)term->value >> 16);
+    for (uint32_t days = 0; days < 7 && since_start % DAY_MINUTES + days * DAY_MINUTES < minutes; days++)
+        if (is_day_of(term, since_start / DAY_MINUTES - days))
+            return 1;
+    return 0;
+}
+
+// The minutes from the last start of a period to its end. If a change of the offset has skipped the whole
+// period, it runs for its length from that change.
+NOINLINE static uint32_t length_of_period(const Term *term) {
+    enum { MAX_SKIPPED_MINUTES = 120 };
+    const uint32_t length = (uint32_t)term->value & 0xffff;
+    const uint32_t age = (minute - ((uint32_t)term->value >> 16)) % DAY_MINUTES, start = minute - age;
+    if (age < length || age >= length + MAX_SKIPPED_MINUTES)
+        return length;
+    uint32_t change_at = ZONE_START_MINUTE;
+    int32_t offset = program.header.offset;
+    for (const Change *change = program.changes; change < program.changes + program.header.changes;
+         change++) {
+        change_at += 15 * (change->after[0] | change->after[1] << 8);
+        const uint32_t skipped_until = change_at + 15 * change->offset;
+        if (start >= change_at + 15 * offset && start + length <= skipped_until)
+            return skipped_until - start + length;
+        offset = change->offset;
+    }
+    return length;
 }
 
 #endif

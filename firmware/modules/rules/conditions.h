@@ -38,8 +38,7 @@ static Truth truth_of_term(const Term *term) {
         if (op >= OP_SUN_BETWEEN)
             holds = sun_term_holds(term);
         else
-            holds =
-                started_within(term, op == OP_AT ? minute - previous_minute : (uint32_t)term->value & 0xffff);
+            holds = started_within(term, op == OP_AT ? minute - previous_minute : length_of_period(term));
         has_new_moment |= holds && (op == OP_AT || op == OP_SUN_AT);
     } else {
         int64_t left = value_of(term->left), right = term->right == NONE ? 0 : values[term->right];

@@ -63,6 +63,7 @@ static void decide_interlocks(void) {
                 decisions[other].mode = INTERLOCK;
                 decisions[other].command = (Command){NONE, 0};
                 decisions[other].winner = winner;
+                decisions[other].until_ms = 0;
             }
     }
 }
@@ -80,12 +81,14 @@ NOINLINE static void decide(void) {
              action = next_action(action)) {
             const uint32_t wish = wish_of(i, action);
             if (wish && !objection_to(i, action, wish))
-                offer(action->device, wish, command_of(i, action), rules[i].at_ms + action->value);
+                offer(action->device, wish, command_of(i, action),
+                      wish == TIMED ? end_of_run_ms(i, action) : 0);
         }
     for (uint32_t device = 0; device < program.header.devices; device++)
         if (devices[device].is_blocked && !sent[device].has_blocked && decisions[device].mode != BLOCK) {
             decisions[device].mode = BLOCK;
             decisions[device].command = (Command){0, 0};
+            decisions[device].until_ms = 0;
         }
     decide_interlocks();
 }

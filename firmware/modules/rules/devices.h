@@ -121,21 +121,31 @@ static void log_outside_change(uint32_t device, int has_restarted, int is_new_co
 static void follow_outside_change(uint32_t device, int has_restarted, int is_new_command,
                                   int is_own_command) {
     Sent *last = &sent[device];
-    const int has_expired = last->mode == TIMED && is_due(last->renew_at_ms - RETRY_MS);
+    if (last->mode == OFF && last->is_pending && !is_new_command) { // a new driver is still owed that "off"
+        last->renew_at_ms = now_ms;
+        return;
+    }
+    const Command command = last->command;
+    const int is_run =
+        last->mode % BRIDGED == TIMED && action_of(command) && has_flag(command.rule - 1, RULE_HOLDS);
     if (!is_own_command || !requests[device].timer_owner || requests[device].timed.rule)
         leave_alone(device);
     if (!is_own_command)
         forget_timer_owner(device);
-    if (is_new_command || (last->mode % BRIDGED == TIMED && !has_expired))
-        suspend_holds(device, 1);
+    if (is_new_command)
+        end_limited_runs(device);
+    else if (is_run && last->mode == TIMED && is_due(last->renew_at_ms - RETRY_MS)) // the driver was faster
+        rules[command.rule - 1].ended |= bit_of(command.rule - 1, action_of(command));
     if (devices[device].is_on)
         promote_device(device);
     // The delay keeps two files that disagree from switching a relay at full speed.
-    if (last->mode != HOLD || has_restarted)
+    if (!(last->mode == HOLD || is_run) || has_restarted)
         last->renew_at_ms = now_ms;
     else if (!is_due(last->renew_at_ms - RETRY_MS))
         last->renew_at_ms = now_ms + RETRY_MS;
-    if (!is_renewed(last->mode))
+    if (is_run && !is_new_command)
+        last->is_pending = 1;
+    else if (!is_renewed(last->mode))
         last->mode = LEAVE;
 }
 
@@ -206,8 +216,6 @@ static void observe_output(uint32_t device, int64_t uptime_ms, int has_restarted
         follow_outside_change(device, has_restarted, is_new_command, is_own_command);
     if (is_foreign_off)
         foreign_offs |= 1u << device;
-    if (is_foreign_off && !is_on && !seen->is_manual && !is_resuming) // from a rule of another file
-        suspend_holds(device, 0);
     const int is_first_report = !seen->was_tried || !seen->has_level;
     const int64_t left_ms = (is_on ? number_in(&report, FLASH("off_at")) : fade_end_ms) - uptime_ms;
     if (is_first_report && left_ms > 0)
@@ -217,7 +225,8 @@ static void observe_output(uint32_t device, int64_t uptime_ms, int has_restarted
 // Compares the driver's clock with its last report. Returns whether it has restarted.
 static int follow_uptime(Observed *state, int64_t uptime_ms) {
     const uint32_t uptime_ds = uptime_ms / 100, elapsed_ms = now_ms - state->read_at_ms;
-    const int has_restarted = uptime_ms >= 0 && uptime_ds < state->uptime_ds;
+    const int is_younger = state->has_uptime && uptime_ms + RETRY_MS / 2 < elapsed_ms; // than that report
+    const int has_restarted = uptime_ms >= 0 && (uptime_ds < state->uptime_ds || is_younger);
     if (uptime_ms >= 0 && state->has_uptime && !has_restarted && elapsed_ms < MAX_COMPARISON_MS)
         measure_pause((int64_t)(uptime_ds - state->uptime_ds) * 100 - elapsed_ms);
     state->has_uptime = uptime_ms >= 0;

@@ -20,6 +20,8 @@ enum {
 // if there is no wall clock.
 static uint32_t pause_ms;
 static uint8_t is_resuming, is_estimate;
+// The local minute in which a long pause began, until its missed times have been made up for. Otherwise 0.
+static uint32_t minute_of_pause;
 
 NOINLINE static void begin_resuming(int64_t length_ms, int is_estimated) {
     if (length_ms > pause_ms)
@@ -46,6 +48,7 @@ static uint32_t armed_at_start(uint32_t index) {
 
 // Forgets the events of a long pause, and lets time limits count it. `for` and `wait` resume where they were.
 static void forget_stale_events(void) {
+    minute_of_pause = minute_of_pause ? minute_of_pause : minute;
     utc_minute = 0;
     for (uint32_t device = 0; device < program.header.devices; device++) {
         Observed *state = &devices[device];
@@ -59,6 +62,8 @@ static void forget_stale_events(void) {
     for (uint32_t i = 0; i < program.header.rules; i++) {
         RuleState *state = &rules[i];
         state->armed &= armed_at_start(i);
+        if (state->is_paused)
+            continue;
         if (state->is_old)
             state->at_s -= pause_ms / 1000;
         else if (!state->progress || has_flag(i, RULE_HOLDS) || pause_ms > MAX_SEQUENCE_PAUSE_MS)

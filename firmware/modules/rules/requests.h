@@ -117,6 +117,22 @@ NOINLINE static uint32_t wish_of(uint32_t index, const Action *action) {
     return is_block(action) && (acts || is_cautious) ? BLOCK : LEAVE;
 }
 
+// The time at which the limit of a hold's action ends, if its output is on from now on.
+NOINLINE static uint32_t end_of_run_ms(uint32_t index, const Action *action) {
+    const RuleState *state = &rules[index];
+    return (state->is_paused ? now_ms - state->at_ms : state->at_ms) + action->value;
+}
+
+// Why a hold's action with a time limit has no time left, or 0.
+NOINLINE static uint32_t why_run_is_over(uint32_t index, const Action *action) {
+    const RuleState *state = &rules[index];
+    if (state->outcome == NOTE_MISSED)
+        return NOTE_MISSED;
+    if (state->is_old || is_due(end_of_run_ms(index, action)))
+        return NOTE_EXPIRED;
+    return state->ended & bit_of(index, action) ? NOTE_SUSPENDED : 0;
+}
+
 // Why a wish does not count, or 0.
 NOINLINE static uint32_t objection_to(uint32_t index, const Action *action, uint32_t wish) {
     const RuleState *state = &rules[index];
@@ -124,21 +140,18 @@ NOINLINE static uint32_t objection_to(uint32_t index, const Action *action, uint
         return NOTE_MANUAL;
     if (!is_on_mode(wish))
         return 0;
-    if (wish == TIMED && state->outcome == NOTE_MISSED)
-        return NOTE_MISSED;
-    if (wish == TIMED && (state->is_old || is_due(state->at_ms + action->value)))
-        return NOTE_EXPIRED;
-    if (state->suspended & bit_of(index, action))
-        return NOTE_SUSPENDED;
+    const uint32_t note = wish == TIMED ? why_run_is_over(index, action) : 0;
+    if (note)
+        return note;
     return state->awaits_sensor && !devices[action->device].is_on ? NOTE_STARTING : 0;
 }
 
-// Suspends the holds of an output until their rules next become active.
-NOINLINE static void suspend_holds(uint32_t device, int only_timed) {
+// Ends the limited runs of an output until their rules next become active.
+NOINLINE static void end_limited_runs(uint32_t device) {
     for (uint32_t i = 0; i < program.header.rules; i++)
         for (const Action *action = first_action(i); action; action = next_action(action))
-            if (has_flag(i, RULE_HOLDS) && action->device == device && (action->value || !only_timed))
-                rules[i].suspended |= bit_of(i, action);
+            if (has_flag(i, RULE_HOLDS) && action->device == device)
+                rules[i].ended |= bit_of(i, action);
 }
 
 // After an output has lost its level, the rules that only set a state apply to it again.
@@ -193,7 +206,7 @@ NOINLINE static void open_request(uint32_t index, uint32_t device, uint32_t logg
     note_logged(device, logged);
     if (has_flag(index, RULE_MANUAL)) {
         leave_alone(device);
-        suspend_holds(device, 1);
+        end_limited_runs(device);
     }
 }
 
@@ -224,16 +237,14 @@ static void request_on(uint32_t index, const Action *action) {
     make_latest(index, action->device);
 }
 
-NOINLINE static void request_off(Command command, uint32_t device, int suspends) {
+NOINLINE static void request_off(Command command, uint32_t device, int is_explicit) {
     const uint32_t index = command.rule - 1;
     open_request(index, device, LOGGED_OFF);
     editable[device].timed.rule = 0;
     set_plain(device, OFF, command);
     if (devices[device].is_on || devices[device].is_fading_out)
         time_fade(device, command);
-    editable[device].is_explicit |= suspends;
-    if (suspends && !has_flag(index, RULE_MANUAL))
-        suspend_holds(device, 0);
+    editable[device].is_explicit |= is_explicit;
 }
 
 // A plain "on" that has arrived during a block lasts only while its rule's state is still true.

@@ -2,8 +2,7 @@
 #ifndef RULES_H
 #define RULES_H
 
-#include "actions.h"
-#include "conditions.h"
+#include "failsafes.h"
 
 // How many sequences can start or stop each other in one evaluation. Any further one follows in the next.
 enum { MAX_ROUNDS = 4 };
@@ -175,11 +174,10 @@ NOINLINE static void follow_hold(uint32_t index) {
     const ActionBitPairs changes = wished ^ wishes_of(index);
     const uint32_t is_started = state->is_latched || (phase == FAILED && has_flag(index, RULE_FAILSAFE_ON));
     const int fires = state->is_latched && !was_latched, resumes = was_latched && state->is_latched;
-    state->awaits_outputs = is_started && (state->awaits_outputs || !state->is_started);
-    if (state->awaits_outputs)
+    if (is_started && !state->is_started)
         set_time(state, now_ms);
     if (fires || is_started != state->is_started)
-        state->suspended = 0;
+        state->ended = 0;
     state->is_started = is_started;
     state->fired += fires;
     uint32_t count = 0;
@@ -214,20 +212,22 @@ NOINLINE static void follow_hold(uint32_t index) {
     line_length = 0;
 }
 
-// Whether an output cannot be turned on only because its driver, or the sensor of its block, is starting.
-static int is_output_starting(uint32_t device) {
-    const uint32_t rule = decisions[device].mode == BLOCK ? decisions[device].command.rule : 0;
-    return rule ? rules[rule - 1].awaits_sensor : devices[device].is_starting && !devices[device].has_level;
-}
-
-// The time limits of a hold wait for that, so that a start does not use up a sump pump's run.
-NOINLINE static void begin_time_limits(void) {
+// The time limits of a hold count only while one of their outputs is on, so that neither a block nor a fault
+// uses up a sump pump's run.
+NOINLINE static void count_run_times(void) {
     for (uint32_t i = 0; i < program.header.rules; i++) {
-        int waits = 0;
-        for (const Action *action = first_action(i); action; action = next_action(action))
-            if (kind_of(action) == DO_ON && action->value && !(waits = is_output_starting(action->device)))
-                break;
-        rules[i].awaits_outputs &= waits;
+        RuleState *state = &rules[i];
+        int has_rest = 0, is_on = 0;
+        for (const Action *action = first_action(i); action && state->is_started;
+             action = next_action(action))
+            if (kind_of(action) == DO_ON && action->value && !why_run_is_over(i, action)) {
+                has_rest = 1;
+                is_on |= devices[action->device].is_on;
+            }
+        if (state->is_paused != (has_rest && !is_on)) {
+            state->is_paused = !state->is_paused;
+            state->at_ms = now_ms - state->at_ms;
+        }
     }
 }
 
@@ -288,6 +288,8 @@ NOINLINE static void follow_holds(uint64_t set) {
 static void follow_rules(void) {
     store_running(0);
     const uint64_t postponed = run_round(1);
+    for (uint32_t i = 0; i < program.header.rules; i++)
+        follow_failsafe(i);
     for (uint32_t round = 1; store_running(0) && round < MAX_ROUNDS; round++)
         run_round(0);
     if (!postponed)
@@ -302,11 +304,12 @@ static void follow_rules(void) {
 // rules that have waited for it are followed again at once.
 NOINLINE static void evaluate(void) {
     advance_clock();
+    make_up_for_pause();
     for (uint32_t attempts = 2; attempts; attempts--) {
         begin_handovers();
         follow_rules();
         settle();
-        begin_time_limits();
+        count_run_times();
         if (!end_handovers())
             return;
     }

@@ -103,7 +103,7 @@ NOINLINE static int store_running(int is_decided) {
 
 static void set_time(RuleState *state, uint32_t at_ms) {
     state->at_ms = at_ms;
-    state->is_old = 0;
+    state->is_old = state->is_paused = 0;
 }
 
 static uint32_t now_s(void) {
@@ -113,7 +113,7 @@ static uint32_t now_s(void) {
 // Keeps the time of a rule's last firing valid when the pod's clock wraps.
 static void age_rule(RuleState *state) {
     const uint32_t age_ms = now_ms - state->at_ms;
-    if (!state->is_old && age_ms > MAX_AGE_MS) {
+    if (!state->is_old && !state->is_paused && age_ms > MAX_AGE_MS) {
         state->at_s = now_s() - age_ms / 1000;
         state->is_old = 1;
     }
@@ -122,6 +122,8 @@ static void age_rule(RuleState *state) {
 // The time since a rule last fired.
 static int64_t age_ms_of(uint32_t index) {
     const Action *wait = wait_of(index);
+    if (rules[index].is_paused)
+        return rules[index].at_ms;
     if (rules[index].is_old)
         return (int64_t)(now_s() - rules[index].at_s) * 1000;
     return now_ms - rules[index].at_ms + (wait ? waited_ms(index, wait) : 0);

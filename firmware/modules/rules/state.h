@@ -85,25 +85,25 @@ typedef struct __attribute__((packed, aligned(2))) {
     // When `for` began.
     uint32_t since_ms;
     // When the rule last fired, or when its present wait began. Before the milliseconds wrap, the time is
-    // converted to seconds, and `is_old` is set.
+    // converted to seconds, and `is_old` is set. With `is_paused`, it is the time that a hold has run.
     union {
         uint32_t at_ms, at_s;
     };
     uint32_t fired;
     union {
-        ActionBits progress;  // of a sequence: the number of the action after the present wait, or 0
-        ActionBits suspended; // with RULE_HOLDS: a bit for each action that another command has suspended
-        ActionBits repeated;  // with RULE_SETS_STATE: a bit for each action whose output has lost its level
+        ActionBits progress; // of a sequence: the number of the action after the present wait, or 0
+        ActionBits ended;    // with RULE_HOLDS: a bit for each limited run that somebody else has ended
+        ActionBits repeated; // with RULE_SETS_STATE: a bit for each action whose output has lost its level
     };
     // `armed` has a bit for each alternative of `when` that has been false since it was last true.
     uint8_t armed, rank;
     uint8_t edge : 2, phase : 3, outcome : 2, was_evaluated : 1;
     // The latch is set from `when` to `until`, and lasts through faults. `is_started`: its time limits run.
     uint8_t is_latched : 1, is_started : 1, was_decided : 1, awaits_sensor : 1, is_old : 1;
-    // `is_wanted`: its `when` is a state that is true, and so is its `if`. `awaits_outputs`: its time limits
-    // have not begun, because no output could be turned on yet.
+    // `is_wanted`: its `when` is a state that is true, and so is its `if`. `is_paused`: its time limits
+    // stand still, because its outputs are off.
     // `was_clear`: it has been known not to apply since the start or the last unknown condition.
-    uint8_t is_wanted : 1, awaits_outputs : 1, was_clear : 1;
+    uint8_t is_wanted : 1, is_paused : 1, was_clear : 1;
 } RuleState;
 
 static _Alignas(4) char program_bytes[MAX_PROGRAM_BYTES];

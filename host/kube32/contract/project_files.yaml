@@ -51,7 +51,7 @@ rules:
           until: {type: string, doc: The rule holds its outputs until this condition is true.}
           if: {type: string, doc: A condition that must also be true. Its change alone fires nothing.}
           then: {<<: *texts, doc: "The actions, such as `fan on for 5m`."}
-          failsafe: {enum: ["off", "on", keep, false, true], doc: The state of held outputs while a reading is unknown.}
+          failsafe: {enum: ["off", "on", keep, false, true], doc: The state of the rule's outputs while a reading is unknown.}
           override: {<<: *duration, doc: "How long a manual command outranks this rule, such as 1h."}
           manual: {type: boolean, doc: Whether its commands count as manual.}
           retrigger: {enum: [overlap, restart, ignore], doc: What a start does while its sequence is running.}

@@ -25,6 +25,7 @@ from kube32.deploy import (
     peer_checks,
     pushed_drivers,
     restarts,
+    rival_rules,
     rule_pods,
     secret_plan,
     service_name,
@@ -102,6 +103,7 @@ async def _make(cluster: Cluster, wanted: Wanted, options: Options) -> Plan:
     await service_name.warn_of_conflicts(cluster, plan)
     deletions.add(plan, rules, prune=options.prune)
     guards.check_limits(plan, plan.descriptions)
+    rival_rules.check(plan)
     joins = bool(plan.program and await workloads.add_changes(cluster, plan, plan.program, options))
     node_releases.check(cluster, plan)
     await _preview_again(cluster, plan, default_pins.grant(plan, wanted))

@@ -38,7 +38,7 @@ NOTES = {
     Note.EXPIRED: "the time limit of {device} has run out",
     Note.UNCONFIRMED: "{device} has not confirmed the command",
     Note.MANUAL: "a manual command decides {device} for {left} more",
-    Note.SUSPENDED: "another command has taken {device} until this rule next becomes active",
+    Note.SUSPENDED: "another command has ended the run of {device} until this rule next becomes active",
     Note.OUTRANKED: "{rule} decides the brightness of {device}",
     Note.BLOCKED: "{device} is blocked by {rule}",
     Note.INTERLOCK: "{device} is interlocked with {partner}, which is on",

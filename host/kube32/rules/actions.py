@@ -2,6 +2,7 @@
 
 import json
 import math
+from dataclasses import replace
 
 from kube32.console.errors import UserError
 from kube32.formats.spelling import quoted, unknown
@@ -14,6 +15,7 @@ from kube32.rules.commands import Command, parse, split, value_of
 from kube32.rules.model import Action, Reading
 from kube32.rules.words import Words, duration, is_number
 
+UNLESS_HELD, WITHOUT_LIMIT = "unless held", "without limit"
 _SWITCHING = {"on": fmt.DO_ON, "off": fmt.DO_OFF, "toggle": fmt.DO_TOGGLE}
 # A raw "set" with these members would bypass the precedence and the interlocks.
 _LEVEL = {"on", "for_s", "brightness_pct"}
@@ -23,16 +25,30 @@ _MAX_BODY_BYTES = 128
 
 def parse_actions(words: Words) -> list[Action]:
     """Reads all the words. Commas separate the actions."""
-    actions = _actions(words)
+    actions = _qualified(_actions(words), words)
     while words.accept(","):
         if is_number(words.next) and words.next not in words.devices:
             raise UserError("unexpected ',' in a number; write decimals as in 21.5")
-        actions += _actions(words)
+        actions += _qualified(_actions(words), words)
     if words.next == "and":
         raise UserError("separate actions with commas")
     if words.next:
         raise words.surplus()
     return actions
+
+
+def _qualified(actions: list[Action], words: Words) -> list[Action]:
+    """Reads the qualifier that may follow the actions of one phrase."""
+    if not (first := words.accept("unless", "without")):
+        return actions
+    qualifier, last = UNLESS_HELD if first == "unless" else WITHOUT_LIMIT, actions[-1]
+    if not words.accept(second := qualifier.split()[1]):
+        raise UserError(f"expected '{second}' after '{first}'; put conditions in 'if'")
+    if qualifier == UNLESS_HELD and last.kind not in (fmt.DO_OFF, fmt.DO_TOGGLE):
+        raise UserError(f"only 'off' and 'toggle' take '{qualifier}'")
+    if qualifier == WITHOUT_LIMIT and (last.kind != fmt.DO_ON or last.value):
+        raise UserError(f"only an 'on' without 'for' takes '{qualifier}'")
+    return [replace(action, qualifier=qualifier) for action in actions]
 
 
 def _actions(words: Words) -> list[Action]:

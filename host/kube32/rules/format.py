@@ -37,7 +37,7 @@ TERM_EVENT: Final = 64
 
 # DO_OVERRIDE comes last in a rule, and has the duration of its `override`.
 DO_OFF, DO_ON, DO_TOGGLE, DO_SEND, DO_ADD, DO_WAIT, DO_BLOCK, DO_OVERRIDE = range(8)
-# The argument of an `off` that ends an `on` of its own sequence, and so suspends no hold.
+# The argument of an `off` that ends an `on` of its own sequence, and so stops no other sequence.
 OFF_ENDS_OWN: Final = 1
 # In the argument of an `on`, this bit makes the percentage a fan's speed instead of a brightness.
 ON_SETS_SPEED: Final = 128

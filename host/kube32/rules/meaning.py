@@ -74,7 +74,9 @@ def _is_event(terms: Sequence[Term], rule: Rule, devices: Mapping[str, Known]) -
 
 
 def _held(action: Action) -> Action:
-    return Action(fmt.DO_BLOCK, action.device, "block") if action.kind == fmt.DO_OFF else action
+    if action.kind != fmt.DO_OFF:
+        return action
+    return Action(fmt.DO_BLOCK, action.device, "block", qualifier=action.qualifier)
 
 
 def _members(action: Action) -> set[str]:

@@ -49,6 +49,8 @@ class Action:
     value: int = 0
     fade_ms: int | None = None
     """The time after `over`, for an on, off or toggle."""
+    qualifier: str = field(default="", compare=False, repr=False)
+    """The words that confirm the meaning of an action that would otherwise be refused as ambiguous."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -1,10 +1,12 @@
 """Compiles rules to the tables that the module runs. firmware/modules/rules/program.h describes them."""
 
 import struct
-from collections.abc import Hashable, Mapping, Sequence
+from collections.abc import Hashable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from hashlib import sha256
-from typing import Generic, TypeVar
+from itertools import accumulate, pairwise
+from operator import mul
+from typing import Generic, NamedTuple, TypeVar
 
 from kube32.formats.text_files import TextError
 from kube32.model import outputs
@@ -18,6 +20,7 @@ T = TypeVar("T", bound=Hashable)
 _HEADER = struct.Struct("<II6BbB")
 _RULE = struct.Struct("<IIH6B")
 _RECORD = struct.Struct("<4Bi")
+_SMALL_BYTES = 3  # of a Device, a reading and a change of the offset
 _RETRIGGER_BITS = {"restart": fmt.FIRST_RESTARTS, "ignore": fmt.FIRST_IGNORES}
 
 
@@ -159,6 +162,39 @@ def encode(rule_set: RuleSet, devices: Mapping[str, Known]) -> bytes:
         except _FullError as error:
             limit = error
     raise TextError(f"the rules exceed {limit}; move some to another file", line)
+
+
+class StoredAction(NamedTuple):
+    """An action of a compiled program that operates a Device. `flags` are those of its rule."""
+
+    flags: int
+    kind: int
+    output: str
+    argument: int
+
+
+def actions_in(program: bytes) -> list[StoredAction]:
+    """Reads the program of any release. A damaged one, which no pod runs, has no actions."""
+    try:
+        return list(_stored_actions(program))
+    except struct.error, IndexError:
+        return []
+
+
+def _stored_actions(program: bytes) -> Iterator[StoredAction]:
+    counts = _HEADER.unpack_from(program)[2:8]
+    sizes = (_RULE.size, _RECORD.size, _RECORD.size, _SMALL_BYTES, _SMALL_BYTES, _SMALL_BYTES)
+    starts = list(accumulate(map(mul, counts, sizes), initial=_HEADER.size))
+    rules, _, actions, devices, _, _ = (program[start:end] for start, end in pairwise(starts))
+    texts = program[starts[-1] :].decode(errors="replace").split("\0")
+    for *_, flags, _, _, _, first in _RULE.iter_unpack(rules):
+        for kind, device, argument, _, _ in _RECORD.iter_unpack(actions[first * _RECORD.size :]):
+            if device != fmt.NONE:
+                yield StoredAction(
+                    flags, kind & fmt.ACTION_KIND, texts[devices[device * _SMALL_BYTES]], argument
+                )
+            if kind & fmt.ACTION_LAST:
+                break
 
 
 def id_of(program: bytes) -> int:

@@ -20,7 +20,7 @@ from kube32.formats.yaml_io.nodes import error_at
 from kube32.formats.yaml_io.scalars import NULL
 from kube32.model.names import is_dns_label
 from kube32.model.objects import Obj
-from kube32.rules import _sun, contradictions, meaning, periods, sequences, traps, zone_database
+from kube32.rules import _sun, ambiguities, contradictions, meaning, periods, sequences, traps, zone_database
 from kube32.rules import format as fmt
 from kube32.rules.actions import parse_actions
 from kube32.rules.catalog import Known, _Catalog, known
@@ -195,7 +195,8 @@ class _RuleReader:
         period_ms = self._period()
         when = () if period_ms else self._condition(trigger)
         actions = self._actions()
-        flags = self._failsafe() | fmt.RULE_HOLDS * self._holds | fmt.RULE_REPEATS * bool(period_ms)
+        failsafe = self._failsafe()
+        flags = fmt.RULE_HOLDS * self._holds | fmt.RULE_REPEATS * bool(period_ms)
         for_ms = period_ms or self._delay(when)
         if self._has_changes:
             flags |= fmt.RULE_ON_CHANGE
@@ -203,6 +204,7 @@ class _RuleReader:
             flags |= fmt.RULE_MANUAL
         if not flags and all(map(self._is_repeatable, actions)):
             flags |= fmt.RULE_SETS_STATE
+        flags |= failsafe
         is_delayed = for_ms >= meaning.SAFE_DELAY_MS and not any(map(_is_relative, actions))
         if is_delayed or flags & (fmt.RULE_HOLDS | fmt.RULE_REPEATS | fmt.RULE_SETS_STATE):
             flags |= fmt.RULE_FIRES_AT_START
@@ -355,8 +357,6 @@ class _RuleReader:
         word = {True: "on", False: "off", None: _text(node, "failsafe")}[fields.boolean_in(node)]
         if word not in _FAILSAFES:
             raise error_at(node, str(unknown("failsafe", word, _FAILSAFES)))
-        if not self._holds:
-            raise error_at(node, "'failsafe' needs 'until' or 'while'")
         return _FAILSAFES[word]
 
     def _actions(self) -> tuple[Action, ...]:
@@ -509,6 +509,9 @@ def read(
             errors.report(TextError(mistake, rule.source["line"]))
     rule_set = replace(rule_set, rules=rules)
     if errors.error_count == earlier_errors:  # a faulty rule may turn an output off
+        for rule in rules:
+            for mistake in ambiguities.in_rule(rule, rules, devices):
+                errors.report(TextError(mistake, rule.source["line"]))
         warnings += [
             replace(each, line=rule.source["line"])
             for rule in rules

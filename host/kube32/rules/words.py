@@ -45,10 +45,10 @@ class Words:
         return self._last
 
     def phrase(self, what: str) -> str:
-        """The text from the next word up to a comma, `and` or the end, as it was written."""
+        """The text from the next word up to a comma, `and`, a qualifier or the end, as it was written."""
         start = self._words[-1].start() if self._words else 0
         self.take(what)
-        while self.next not in ("", ",", "and"):
+        while self.next not in ("", ",", "and", "unless", "without"):
             self.take("")
         return self._text[start : self._words[-1].start() if self._words else None]
 

@@ -108,6 +108,23 @@ def test_removing_a_block_releases_the_output_and_drops_its_suspended_on(house, 
     house.turns("card", PUMP, True)
 
 
+@pytest.mark.parametrize("holds_first", [True, False])
+def test_a_hold_and_another_files_off_are_refused_in_either_order(house, tmp_path, holds_first):
+    cli, hold, off = house.cluster.cli, tmp_path / "frost.yaml", tmp_path / "away.yaml"
+    deploy(house, "well", {"heater": switch(HEATER)}, "flags: [cold, away]")
+    hold.write_text("rules: [{while: cold, then: heater on}]")
+    off.write_text("rules: [{when: away, then: heater off unless held}]")
+    first, second = (hold, off) if holds_first else (off, hold)
+    cli("rules", "apply", first)
+    refusal = house.refusal("rules", "apply", second)
+    assert f"rules/{first.stem} " in refusal and "then: block heater" in refusal
+    off.write_text("rules: [{when: away, then: heater off, manual: true}]")
+    for file in (off, hold):
+        cli("rules", "apply", file)
+    for file in (off, hold):
+        cli("rules", "delete", file)
+
+
 def test_rules_without_a_pod_keep_an_output_off_until_they_are_deleted(house):
     cli = house.cluster.cli
     deploy(house, "well", {"pump": switch(PUMP)}, DRY)

@@ -15,7 +15,9 @@ from tests.e2e.support.devkit import devkit_program
 from tests.e2e.support.projects import House, house_with_two_boards, switch
 
 pytestmark = pytest.mark.both_control_planes
-HEATING = "numbers: {setpoint: {max: 30, initial: 21}}\nrules: [{while: setpoint > 25, then: boiler on}]\n"
+HEATING = """numbers: {setpoint: {max: 30, initial: 21}}
+rules: [{while: setpoint > 25, then: boiler on without limit}]
+"""
 METER = {"driver": "pulse-meter", "pins": {"pin": 7}}
 
 

@@ -180,7 +180,11 @@ def test_pins(project):
 
 def test_the_marker_sweeps_a_models_inputs(tmp_path):
     devkit_program()
-    pair = "rules: [{when: air.temperature_c < 20, then: heater on}, {when: air.temperature_c > 22, then: heater off}]"
+    rules = """flags: {winter: {initial: on}}
+rules:
+- {when: winter, then: heater on}
+- {when: not winter, then: heater off}
+- {when: air.temperature_c > 22, then: heater off}"""
     cases = """
 @pytest.mark.kube32_faults
 def test_ramp(project):
@@ -189,7 +193,7 @@ def test_ramp(project):
     project.wait(pin="15=high")
     project.wait(pin="15=low", within="5m")
 """
-    folder = heating(tmp_path, cases, rules_yaml=pair)
+    folder = heating(tmp_path, cases, rules_yaml=rules)
     verdicts, printed = run_pytest(folder, "--kube32=firmware")
     assert verdicts == {"test_ramp": "FAILED"} and "A failure of air" in printed, printed
     assert (folder / "build/test/faults/test_it-test_ramp--heater-stays-on-dead-sensor.yaml").exists()

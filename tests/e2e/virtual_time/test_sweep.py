@@ -37,22 +37,24 @@ def project(devices, rules, test):
     return {"devices_yaml": devices, "rules_yaml": rules, "test_yaml": test}
 
 
-# Each project with the findings that it must have among its own.
-FAULTY = {
-    "frost after a holiday": (
-        project(
-            HEATING % "",
-            """flags: [holiday]
+PAIR = "rules:\n- {when: air.temperature_c < 20, then: heater on%s}\n- {when: air.temperature_c > 22, then: heater off}"
+CORRECT = {
+    "frost after a holiday": project(
+        HEATING % "",
+        """flags: [holiday]
 rules:
 - {name: frost, when: air.temperature_c < 5, until: air.temperature_c > 8, then: heater on}
-- {when: holiday, then: heater off}""",
-            "steps: [device: holiday on, set: {air: {temperature_c: 2}}, wait: {pin: 15=high}]",
-        ),
-        {"heater-stays-off-power-cut", "heater-stays-off-restart", "heater-stays-off-redeployment"},
+- {when: holiday, then: heater off unless held}""",
+        "steps: [device: holiday on, set: {air: {temperature_c: 2}}, wait: {pin: 15=high}]",
     ),
+    "a pair of thresholds": project(HEATING % "", PAIR % "", COLD_THEN_WARM),
+    "a pair that fails on": project(HEATING % "", PAIR % ", failsafe: on", COLD_THEN_WARM),
+}
+# Each project with its findings.
+FAULTY = {
     "a limited hold": (
         project(FLOAT, "rules: [{while: low.detected, then: pump on for 2m}]", LOW % "3m"),
-        {"pump-stays-off-restart", "pump-turns-on-power-cut"},
+        {"pump-turns-on-power-cut"},
     ),
     "a block with for": (
         project(
@@ -73,23 +75,13 @@ rules:
         ),
         {"fridge-stays-off-power-cut"},
     ),
-    "a pair of thresholds": (
-        project(
-            HEATING % "",
-            """rules:
-- {when: air.temperature_c < 20, then: heater on}
-- {when: air.temperature_c > 22, then: heater off}""",
-            COLD_THEN_WARM,
-        ),
-        {"heater-stays-on-dead-sensor"},
-    ),
     "a missed off": (
         project(
             "timezone: Europe/Berlin\ndevices: {valve: {driver: switch, pins: {pin: 15}, config: {restore: true}}}",
             "rules: [{when: at 06:00, then: valve on}, {when: at 06:05, then: valve off}]",
             "steps: [clock: 2027-06-02 05:59:30, advance: 6m]",
         ),
-        {"valve-turns-on-power-cut", "valve-turns-on-redeployment"},
+        {"valve-turns-on-power-cut"},
     ),
     "an override": (
         project(
@@ -163,6 +155,12 @@ def test_a_correct_thermostat_has_no_finding(tmp_path):
 
 
 @pytest.mark.tier("nightly")
+@pytest.mark.parametrize("name", CORRECT)
+def test_these_rules_have_no_finding(tmp_path, name):
+    assert "0 findings" in passes(write(tmp_path / "house", **CORRECT[name]), *FIRMWARE, "--faults")
+
+
+@pytest.mark.tier("nightly")
 def test_a_tag_that_has_left_opens_no_lock(tmp_path):
     files = project(
         """devices:
@@ -181,7 +179,7 @@ def test_a_tag_that_has_left_opens_no_lock(tmp_path):
 
 
 def test_a_budget_says_what_it_left_out(tmp_path):
-    folder = write(tmp_path / "heating", **FAULTY["a pair of thresholds"][0])
+    folder = write(tmp_path / "heating", **CORRECT["a pair of thresholds"])
     printed = passes(folder, *FIRMWARE, "--faults", "--budget", "1ms")
     kinds = "power cuts: 2, dead sensors: 2, redeployments: 4, restarts: 2"
     assert f"The budget left out 10 of 10 trials ({kinds})." in printed
@@ -206,7 +204,7 @@ def test_a_known_fault_of_the_rules_is_found(tmp_path, name):
     files, expected = FAULTY[name]
     folder = write(tmp_path / "house", **files)
     found, printed = findings_of(folder, *FIRMWARE)
-    assert found >= expected, printed
+    assert found == expected, printed
     assert_each_file_repeats_its_finding(folder, len(found), *FIRMWARE)
 
 

@@ -3,6 +3,7 @@
 from dataclasses import dataclass, replace
 
 from tests.unit.rules import world as w
+from tests.unit.rules.rig import can_act
 
 LAMP, HEALTH, PRESSED = 2, "healthy", "pressed"
 FAN, PULSE_S = 1, 0.5
@@ -123,10 +124,11 @@ def _text(rules, has_interlock, held_offs=()):
                 actions.append(f"{name} off" if output in held_offs else f"block {name}")
             elif verb == "wait":
                 actions.append(f"wait {seconds}s")
+            elif verb == "on":
+                level = f"{brightness}%" if brightness else verb
+                actions.append(f"{name} {level}{f' for {seconds}s' * bool(seconds)}")
             else:
-                actions.append(
-                    f"{name} {f'{brightness}%' if brightness else verb}{f' for {seconds}s' * bool(seconds)}"
-                )
+                actions.append(f"{name} {verb} unless held")
         fields = {
             "while" if rule.holds and not rule.until else "when": _written(rule.when),
             "until": _written(rule.until),
@@ -140,11 +142,18 @@ def _text(rules, has_interlock, held_offs=()):
     return "\n".join(lines)
 
 
+def _able_to_act(draw):
+    """Draws rules until the compiler does not refuse one for its contradictions."""
+    while not can_act(_text([rule := draw()], False)):
+        pass
+    return rule
+
+
 def versions(dice, has_pulse=False):
     """Three versions of a file, as (rules, has_interlock, text). The last one is what `rules delete` loads."""
-    first = [_extended(dice, _rule(dice)) for _ in range(dice.randint(2, 6))]
-    second = [*first[1:], _rule(dice)]
-    second[0] = replace(second[0], when=_condition(dice))
+    first = [_extended(dice, _able_to_act(lambda: _rule(dice))) for _ in range(dice.randint(2, 6))]
+    second = [*first[1:], _able_to_act(lambda: _rule(dice))]
+    second[0] = _able_to_act(lambda: replace(second[0], when=_condition(dice)))
     dice.shuffle(second)
     found, prefers_off = [], dice.random() < 0.3
     for rules in (first, second):

@@ -14,6 +14,7 @@ counts against 4 or 5 if a sensor's fault or the end of a pause has led to it.
 """
 
 from copy import copy
+from itertools import pairwise
 from math import inf
 
 from tests.unit.rules import world as w
@@ -39,10 +40,10 @@ class Seen:
         self.rule, self.is_doubtful = rule, is_doubtful
         self.known = [None] * len(rule.when)  # the last known truth of each alternative
         self.last = list(self.known)  # the same, but only since the whole condition was last true
-        self.is_latched = self.acts = self.may_act = self.may_be_suspended = self.was_clear = False
+        self.is_latched = self.acts = self.may_act = self.may_be_ended = self.was_clear = False
         self.true_since = self.began = self.step_at = None
         self.fault_at = self.latest = -inf
-        self.may_begin = None  # the latest time at which its limit has begun
+        self.may_begin = None  # the latest start of its limit, which does not count while its output is off
 
 
 class Observer:
@@ -58,7 +59,7 @@ class Observer:
         self.levels, self.seen = bytes(3), []
         self.is_frozen, self.frozen_at = False, 0
         self.checks = 0
-        self.was_starting, self.starting_since = False, inf
+        self.off_s = [0] * 3  # for how long each output was off after the present step
 
     # Conditions
 
@@ -109,16 +110,14 @@ class Observer:
             seen.began = None
         elif seen.began is None:
             seen.began = self.now - (late if active == YES and self.is_in_gap else 0)
-            seen.may_begin = seen.began
-            seen.may_be_suspended = self.turned_off_at[output] == self.now
+            seen.may_begin = min(self.now, seen.began + self.off_s[output])
+            seen.may_be_ended = False
         if (seen.is_latched and not was_latched) or (
             seen.acts and not seen.is_latched and seen.latest < seen.began
         ):
             seen.latest = self.now - (late if active == YES and self.is_in_gap else 0)
         if verb == "on" and seconds and not seen.is_doubtful and seen.began is not None:
             left = seen.began + seconds - self.now
-            if w.STARTING in self.sensed or self.was_starting:  # the sensor of a block may delay it
-                seen.may_begin = self.now if seen.may_begin >= self.starting_since else seen.may_begin
             may_be_left = seen.may_begin + seconds - self.now
             self.may_be_asked[output] |= seen.may_act and may_be_left + self.gap > 0
             seen.may_act &= may_be_left > 0
@@ -152,6 +151,20 @@ class Observer:
             self.ask(seen.rule.actions[1], self.now - (self.pod_time - seen.step_at[-1]))
             seen.step_at = seen.step_at[1:]
 
+    def faults_in(self, *conditions):
+        terms = [term for condition in conditions for terms in condition for term in terms]
+        return {term[0] for term in terms if self.truth_of_term(*term) == FAULT}
+
+    def lacks_its_off(self, rule):
+        """Whether dead sensors stop each "off" of a plain "on", or one "off" and that "on" read the same one."""
+        verb, output, _, seconds = rule.actions[0]
+        ends = (("off", output), ("toggle", output))
+        offs = [
+            self.faults_in(s.rule.when, s.rule.guard) for s in self.seen if s.rule.actions[-1][:2] in ends
+        ]
+        is_plain = verb == "on" and not seconds and not rule.actions[1:] and self.limits[output] == inf
+        return is_plain and any(offs) and (all(offs) or any(off & self.faults_in(rule.when) for off in offs))
+
     def fire(self, seen, is_sure):
         actions = seen.rule.actions
         verb, output, brightness, seconds = actions[0]
@@ -160,13 +173,9 @@ class Observer:
             seen.step_at = [*([] if is_sure else seen.step_at or []), self.pod_time + seconds]
         elif verb == "on":
             self.ask((verb, output, brightness, actions[1][3] if actions[1:] else seconds), self.now)
-            self.must_be_on[output] = is_sure
+            self.must_be_on[output] = is_sure and not self.lacks_its_off(seen.rule)
         if verb in ("off", "toggle") or actions[1:]:
             self.must_be_on[output] &= verb == "on" and not seen.step_at
-        if verb in ("off", "toggle"):
-            self.turned_off_at[output] = self.now
-            for other in self.seen:
-                other.may_be_suspended |= other.rule.actions[0][1] == output
         if verb == "toggle":
             self.ask((verb, output, 0, 0), self.now)
         if verb == "off" and is_sure:
@@ -183,11 +192,8 @@ class Observer:
         self.asked_at[output] = self.now
 
     def evaluate(self):
-        if w.STARTING in self.sensed and not self.was_starting:
-            self.starting_since = self.now
         for seen in [] if self.is_frozen else self.seen:
             (self.follow_hold if seen.rule.holds else self.follow_trigger)(seen)
-        self.was_starting = w.STARTING in self.sensed
 
     # Steps
 
@@ -204,9 +210,6 @@ class Observer:
                 alike = [seen for seen in self.seen if seen.rule.actions == rule.actions]
                 found[at] = Seen(rule, is_doubtful=bool(alike))
                 found[at].step_at = sorted(at for seen in alike for at in seen.step_at or [])
-        for seen in left:  # what it has promised to turn off
-            if seen.rule.actions[1:]:
-                self.turned_off_at[seen.rule.actions[0][1]] = self.now
         self.seen, self.version = [found[at] for at in range(len(rules))], version
 
     def stop(self):
@@ -227,7 +230,7 @@ class Observer:
         for seen in self.seen:
             seen.known = [None] * len(seen.known)
             seen.step_at = None if paused_s > LONG_PAUSE_S + 1 else seen.step_at
-            seen.may_be_suspended |= bool(seen.rule.actions[0][3])
+            seen.may_be_ended |= bool(seen.rule.actions[0][3])
 
     def take_command(self, output, value):
         """For a client's command that the driver has accepted."""
@@ -239,17 +242,22 @@ class Observer:
             self.asked_until[output] = self.leased_until[output] = -inf
         for seen in self.seen:
             if seen.rule.actions[0][1] == output:
-                seen.may_be_suspended |= bool(seen.rule.actions[0][3])
+                seen.may_be_ended |= bool(seen.rule.actions[0][3])
 
     def lose_output(self, output):
         may_return = self.restores and inf in (self.asked_until[output], self.manual_until[output])
+        unended = [seen for seen in self.seen if not seen.may_be_ended]
         self.take_command(output, 0)
+        for seen in unended:
+            seen.may_be_ended = False
         self.manual_until[output] = inf if may_return else -inf
         for seen in self.seen:
             if seen.rule.actions[0][1] == output and not seen.rule.holds:
                 seen.known = [known if known == NO else None for known in seen.known]
 
     def perform(self, operation, target, value):
+        if operation in (w.FAILOVER, w.RESTART):  # the new pod takes a toggle's "on" for a plain one
+            self.has_plain_on = [self.has_plain_on[each] or self.asked_until[each] == inf for each in OUTPUTS]
         if operation == w.SENSE:
             self.sensed[target - 3] = value
             self.has_fault[target - 3] = value == w.FAULTY or (value < 0 and self.has_fault[target - 3])
@@ -273,6 +281,7 @@ class Observer:
         elif operation == w.FAILOVER:
             seen, at, self.pod_time, asked_until = self.checkpoint
             self.seen, self.asked_until = [*map(copy, seen)], [*map(max, asked_until, self.asked_until)]
+            self.delay_limits([self.now - at] * 3)
             self.resume(self.now - at)
             self.load(self.version)
         elif operation in (w.RESTART, w.POWER_CUT):
@@ -287,9 +296,7 @@ class Observer:
             self.asked_until, self.timed_until, self.leased_until, self.blocked_until = (
                 [-inf] * 3 for _ in range(4)
             )
-            self.manual_until, self.manual_at, self.turned_off_at, self.asked_at = (
-                [-inf] * 3 for _ in range(4)
-            )
+            self.manual_until, self.manual_at, self.asked_at = ([-inf] * 3 for _ in range(3))
             self.manual_until = [inf if self.restores and each else -inf for each in lasts]
         self.seen, self.is_frozen = [], False
         self.load(self.version)
@@ -328,7 +335,7 @@ class Observer:
             raise ViolationError(4, f"{name} is off although a rule has just turned it on")
         for seen in holds:
             is_outranked = self.now - self.manual_at[output] <= max(seen.rule.override, TAKE_BACK_S)
-            if not seen.is_sure or seen.may_be_suspended or is_outranked:
+            if not seen.is_sure or seen.may_be_ended or is_outranked:
                 continue
             self.checks += 1
             self.manual_until[output] = -inf
@@ -367,8 +374,22 @@ class Observer:
             self.must_be_on = [False] * 3
         self.evaluate()
 
+    def delay_limits(self, off_s):
+        for seen in self.seen:
+            if seen.may_begin is not None:
+                seen.may_begin += off_s[seen.rule.actions[0][1]]
+
+    def seconds_off(self, output, step, records):
+        changes = [
+            (each.at_ms / 1000, each.value) for each in records if each.output == output and not each.status
+        ]
+        levels = [(self.now, self.levels[output]), *changes, (self.now + step.seconds, 0)]
+        return sum(end - start for (start, level), (end, _) in pairwise(levels) if not level)
+
     def end_step(self, step, records):
         """Follows the time after a step."""
+        self.off_s = [self.seconds_off(output, step, records) for output in OUTPUTS]
+        self.delay_limits(self.off_s)
         self.now += step.seconds
         self.pod_time += 0 if self.is_frozen else step.seconds
         self.evaluate()

@@ -10,6 +10,7 @@ from pathlib import Path
 
 import wasmtime
 
+from kube32.console.errors import UserError
 from kube32.contract import ABI
 from kube32.formats import quantity
 from kube32.rules import compile_text, objects
@@ -73,6 +74,16 @@ rules:
 
 def compiled(text, devices=DEVICES, descriptions=None):
     return compile_text(text, Path("rules.yaml"), devices, descriptions)
+
+
+def can_act(text):
+    """Whether the compiler accepts the conditions of a file that has no other mistake."""
+    try:
+        compiled(text)
+    except UserError as error:
+        assert " never " in str(error), error
+        return False
+    return True
 
 
 @cache

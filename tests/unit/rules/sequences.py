@@ -1,7 +1,7 @@
 """What the tests of sequences share."""
 
 CYCLE = "name: cycle, when: button.pressed, then: [valve on for 3s, wait 3s, fan on for 3s]"
-FOLLOWER = "while: valve.on or fan.on, then: pump on"
+FOLLOWER = "while: valve.on or fan.on, then: pump on without limit"
 
 
 def rules(*entries):

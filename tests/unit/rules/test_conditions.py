@@ -5,7 +5,7 @@ import random
 from types import SimpleNamespace
 
 import pytest
-from tests.unit.rules.rig import Rig
+from tests.unit.rules.rig import Rig, can_act
 
 SIGNS = {
     "<": operator.lt,
@@ -50,7 +50,9 @@ def condition(dice):
     def truth(model):
         return max((min((each(model) for _, each in terms), key=order) for terms in groups), key=order)
 
-    return " or ".join(" and ".join(text for text, _ in terms) for terms in groups), truth
+    text = " or ".join(" and ".join(text for text, _ in terms) for terms in groups)
+    is_possible = can_act(f"timezone: UTC\nrules: [{{while: {text}, then: relay on}}]")
+    return (text, truth) if is_possible else condition(dice)
 
 
 @pytest.mark.tier("slow")

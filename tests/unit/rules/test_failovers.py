@@ -5,7 +5,7 @@ from tests.unit.rules.sequences import changes_of, rules, running, stop
 from tests.unit.rules.site import Site
 
 ZONES = "name: cycle, when: button.pressed, then: [valve on for 60s, wait 60s, fan on for 3s]"
-PUMP = "while: cycle.running, then: pump on"
+PUMP = "while: cycle.running, then: pump on without limit"
 LATCH = "when: button.pressed, until: back-bell.pressed, then: heater on"
 CLOCKS = ["2026-06-01T12:00+02:00", None]
 

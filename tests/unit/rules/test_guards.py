@@ -212,12 +212,12 @@ def test_a_renewal_does_not_undo_an_off_whose_event_was_lost():
     assert site.levels("heater", 0, 100) == [0, 0]
 
 
-def test_the_off_of_another_file_suspends_a_hold_and_stops_a_sequence():
+def test_the_off_of_another_file_stops_a_sequence_but_no_hold():
     site = Site(rules(FROST, CYCLE), air=COLD)
     site.click()
     for name in ("heater", "fan"):
         from_other_file(site, name, on=False, seen=0)
-    assert (site.levels("heater", 100), running(site)[1], changes_of(site, "fan")) == ([0], False, [])
+    assert (site.levels("heater", 100), running(site)[1], changes_of(site, "fan")) == ([100], False, [])
 
 
 # Interlocks across boards
@@ -270,7 +270,10 @@ def test_only_one_of_two_initial_members_turns_on():
 
 
 def test_a_follower_runs_through_a_handover_that_needs_a_grant():
-    site = Site("interlocks: [[valve, fan]]\n" + rules(CYCLE, "while: valve.on or fan.on, then: pump on"))
+    site = Site(
+        "interlocks: [[valve, fan]]\n"
+        + rules(CYCLE, "while: valve.on or fan.on, then: pump on without limit")
+    )
     site.click()
     site.run(9)
     assert changes_of(site, "pump") == [(0, True), (6, False)]

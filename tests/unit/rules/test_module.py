@@ -155,18 +155,13 @@ def test_an_output_stays_on_while_any_rule_holds_it():
     assert rig.changes == [(0, "lamp", True), (100, "lamp", False)]
 
 
-def test_another_rule_overrides_a_held_output_but_a_lost_state_is_restored():
-    rig = Rig(THERMOSTAT + "- {when: button.pressed, then: heater off}", air=COLD)
+def test_a_hold_restores_a_lost_state_and_outranks_another_rules_off():
+    rig = Rig(THERMOSTAT + "- {when: button.pressed, then: heater off unless held}", air=COLD)
     rig.set("heater", on=False)
     rig.run(30)
     rig.click()
     rig.run(100)
-    assert [(change[0], change[2]) for change in rig.changes] == [
-        (0, True),
-        (0, False),
-        (1, True),
-        (30, False),
-    ]
+    assert [(change[0], change[2]) for change in rig.changes] == [(0, True), (0, False), (1, True)]
 
 
 # Interlocks
@@ -327,7 +322,7 @@ def test_failsafe(action, failsafe, temperature, is_on):
 
 @pytest.mark.parametrize(("output", "limit_s"), [("heater", 60), ("pump", 30)])
 def test_a_held_output_turns_off_when_the_rules_stop(output, limit_s):
-    rig = Rig(THERMOSTAT.replace("heater", output), air=COLD)
+    rig = Rig(THERMOSTAT.replace("heater on", f"{output} on without limit"), air=COLD)
     rig.run(200)
     assert rig.changes == [(0, output, True)]
     rig.pause(limit_s)

@@ -64,7 +64,7 @@ def test_holds_interlocks_blocks_and_the_log():
     rig = Garden("""
         interlocks: [[garden.lawn, garden.beds]]
         rules:
-        - {while: pir.detected, then: garden.beds on}
+        - {while: pir.detected, then: garden.beds on without limit}
         - {when: button.pressed, then: "garden.lawn on for 3s, garden on"}
         - {name: leak, while: door.open, then: block garden.all}
     """)
@@ -271,7 +271,7 @@ numbers: {{setpoint: {{max: 30}}}}
 interlocks: [[garden.all]]
 rules:
 - {{name: wet, while: rain, then: [block garden.all, block relay]}}
-- {{while: {" or ".join(f"garden.{name}" for name in ZONES)}, then: pump on}}
+- {{while: {" or ".join(f"garden.{name}" for name in ZONES)}, then: pump on without limit}}
 - {{when: door.open, then: stop cycle}}
 - name: cycle
   when: button.pressed and air.temperature_c > setpoint

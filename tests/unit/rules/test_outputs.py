@@ -63,7 +63,7 @@ def test_the_cut_off_of_the_guide():
     site.set("door", 503)
     assert site.levels("valve", 100) == [0]
     site.set("door", open=False)
-    assert site.levels("valve", 250, 20, 100) == [100, 0, 0]
+    assert site.levels("valve", 350, 20, 100) == [100, 0, 0]
     assert site.reasons()[0].endswith("the time limit of valve has run out")
 
 
@@ -135,15 +135,6 @@ def test_a_plain_on_returns_after_a_timed_command_and_does_not_remove_a_holds_li
     assert site.level("lamp") == 60
     site.freeze(61)
     assert site.level("lamp") == 0
-
-
-def test_a_plain_off_suspends_a_hold_until_it_next_becomes_active():
-    site = Site(rules(FROST, "when: button.pressed, then: heater off"), air=COLD)
-    site.click()
-    assert (site.levels("heater", 100), site.states()) == ([0], ["overridden", "idle"])
-    site.set("air", temperature_c=9)
-    site.set("air", **COLD)
-    assert site.level("heater") == 100
 
 
 def test_an_override_ends_with_an_idle_rules_output_off_and_lasts_through_a_restart():

@@ -60,7 +60,7 @@ def refusal(text, devices=DEVICES):
         ("relay toggle", "relay on, wait 1s", "line 4: no action follows the last 'wait'"),
         ("  then: relay toggle\n", "", "line 3: a rule needs 'when' or 'while', and 'then'"),
         ("relay toggle", "relay on\n  then: fan on", "line 5: duplicate field 'then' in a rule"),
-        ("relay toggle", "relay on\n  failsafe: on", "line 5: 'failsafe' needs 'until' or 'while'"),
+        ("relay toggle", "relay on\n  failsafe: on", "line 3: 'failsafe' needs 'until' or 'while'"),
         (
             "temperature_c > 28",
             "temp > 28",

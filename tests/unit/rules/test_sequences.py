@@ -20,7 +20,9 @@ DAY_S = 86400
 
 
 def test_a_sequence_runs_until_its_last_command_has_ended():
-    site = Site(rules(CYCLE, "while: cycle.running, then: pump on", "when: door.open, then: relay on"))
+    site = Site(
+        rules(CYCLE, "while: cycle.running, then: pump on without limit", "when: door.open, then: relay on")
+    )
     assert running(site) == [False, None, None]
     site.click()
     site.run(4)
@@ -132,7 +134,8 @@ def test_a_stop_ends_a_command_that_the_pod_has_forgotten(how, name, manual):
 @pytest.mark.parametrize("how", ["edit", "new pod", "old checkpoint"])
 def test_such_a_sequence_runs_until_the_driver_ends_its_command(how):
     text = rules(
-        "name: cycle, when: button.pressed, then: valve on for 60s", "while: cycle.running, then: pump on"
+        "name: cycle, when: button.pressed, then: valve on for 60s",
+        "while: cycle.running, then: pump on without limit",
     )
     site = Site(text)
     checkpoint = site.snapshot()
@@ -172,7 +175,11 @@ def test_a_stop_names_a_sequence():
 
 def test_a_blocked_sequence_does_not_pulse_its_follower():
     single = "name: cycle, when: button.pressed, then: valve on for 3s"
-    site = Site(rules("while: cycle.running, then: pump on", single, "while: door.open, then: block valve"))
+    site = Site(
+        rules(
+            "while: cycle.running, then: pump on without limit", single, "while: door.open, then: block valve"
+        )
+    )
     site.set("door", open=True)
     site.click()
     site.run(5)
@@ -183,7 +190,7 @@ def test_a_blocked_sequence_does_not_pulse_its_follower():
 def test_one_sequence_can_follow_another_without_a_gap(follower):
     site = Site(
         rules(
-            f"while: {follower}, then: pump on",
+            f"while: {follower}, then: pump on without limit",
             "name: back, when: not front.running, then: fan on for 2s",
             "name: front, when: button.pressed, then: valve on for 3s",
         )

@@ -108,7 +108,7 @@ def test_it_also_holds_for_a_command_from_before_a_new_pod(retrigger):
 
 def test_a_last_wait_is_a_pause_for_another_rule():
     feeding = "name: cycle, when: button.pressed, then: [relay on for 1s, wait 5s]"
-    site = Site(rules("while: not cycle.running, then: pump on", feeding))
+    site = Site(rules("while: not cycle.running, then: pump on without limit", feeding))
     site.click()
     site.run(9)
     site.click()

@@ -146,7 +146,10 @@ class _OutputJudge:
         if self._trial.kind == Kind.OUTAGE:  # a hold ends when its rules stop
             affected = [] if self._reason.code == "held" else intent.blocks
         else:
-            affected = [rule for rule in (*intent.holds, *intent.blocks) if sweep_intent.reads(rule, sensor)]
+            plain = [rule for rule, _ in intent.uses if rule.flags & _FAILSAFES]
+            affected = [
+                rule for rule in (*intent.holds, *intent.blocks, *plain) if sweep_intent.reads(rule, sensor)
+            ]
         if not affected or not all(rule.flags & _FAILSAFES for rule in affected):
             return None
         if was_on:
@@ -205,8 +208,7 @@ class _OutputJudge:
         if self._leeway.has_program:  # a driver takes the program's commands for a person's
             commands = (str(each.step.get("device")).split()[0] for each in self._trial.steps)
             is_manual &= self._output.name in commands
-        rules = (*self._intent.holds, *self._intent.blocks)
-        return is_manual or any(rule.flags & _FAILSAFES for rule in rules)
+        return is_manual or any(rule.flags & _FAILSAFES for rule, _ in self._intent.uses)
 
     def _unless_allowed(self, breach: Breach, period: Period) -> Iterator[Finding]:
         """Yields the first part of a period in which the output is off without the fault."""
@@ -221,7 +223,7 @@ class _OutputJudge:
         settled_ms = self._fault.end_ms + self._leeway.settle_ms
         if self._output.starts_on and self._is_restarted:
             return any(each.start_ms <= settled_ms and each.end_ms >= period.end_ms for each in self._actual)
-        rules = (*self._intent.holds, *self._intent.blocks)
+        rules = (rule for rule, _ in self._intent.uses)
         is_failsafe = self._trial.lasts and any(rule.flags & fmt.RULE_FAILSAFE_ON for rule in rules)
         return (
             is_failsafe and breach == Breach.TURNS_ON and period.end_ms <= settled_ms + self._intent.delay_ms

@@ -28,7 +28,7 @@ class Reasons:
 
     - `plain`: an "on" without a limit. It returns after a block.
     - `timed`: who may have a long timed command, a toggle or a fade running. These never return.
-    - `holds`: the active holds. NO stands for one that is suspended.
+    - `holds`: the active holds.
     - `wanted`: the state rules whose "on" waits for the end of a block.
     - `manual`: a person's command outranks the holds that have an override.
     - `why_off`: the invariant that an "on" without a reason would break, and the last cause of "off".
@@ -191,9 +191,9 @@ class Oracle:
         reasons.why_off = 4, f'"off" from {by} was acknowledged'
         self._note_commander(output, by, is_lasting=True)
         for rule, belief in reasons.holds.items():
-            if by != PERSON:
-                reasons.holds[rule] = NO
-            elif not rule.has_override:  # its driver would have refused, if it had known of this hold
+            if (
+                by == PERSON and not rule.has_override
+            ):  # its driver would have refused, if it had known of this hold
                 reasons.holds[rule] = min(belief, MAYBE)
         if any(rule.kind.startswith("zones") and rule.outputs[1] == output for rule in self.rules):
             self.second_zone = NO
@@ -294,7 +294,7 @@ class Oracle:
             self._win(output, is_certain=belief == YES and self._is_available(output))
 
     def _end_hold(self, rule):
-        """After a manual "on", the output is off when a hold ends, also a suspended one."""
+        """After a manual "on", the output is off when a hold ends."""
         reasons = self.reasons[rule.outputs[0]]
         reasons.plain = min(reasons.plain, MAYBE)
         if reasons.holds.pop(rule):

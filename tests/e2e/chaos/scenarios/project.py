@@ -90,11 +90,14 @@ class Rule:
 
     def fields(self, *, is_explicit):
         first, last = self.outputs[0], self.outputs[-1]
-        zone, second = _duration(ZONE_S), f"{last} {self.command}"
+        zone, second = (
+            _duration(ZONE_S),
+            f"{last} {self.command}{' unless held' * (self.command.verb != 'on')}",
+        )
         blocked = first if first == last else first.device + ".all" * is_explicit
         block = {"while": self.source, "then": f"block {blocked}"}
         fields = {
-            "hold": {"while": self.source, "then": f"{first} on"},
+            "hold": {"while": self.source, "then": f"{first} on{' without limit' * first.is_limited}"},
             "block": block,
             "held-off": block if is_explicit else {"while": self.source, "then": f"{first} off"},
             "state": {"when": self.source, "then": second},

@@ -1,2 +1,2 @@
 rules:
-- {while: door.open, then: heater on}
+- {while: door.open, then: heater on without limit}
