@@ -14,7 +14,7 @@ class Clock:
 
     def __init__(self):
         self.faults = []
-        self.conductor = Conductor(lambda: None, self.faults.append)
+        self.conductor = Conductor(self.faults.append)
         self.conductor.pod_offset_ms = self.conductor.unix_offset_ms
         self.conductor.standstills = 1
         self._commands = 0

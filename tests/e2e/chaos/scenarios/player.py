@@ -3,7 +3,7 @@
 from contextlib import closing
 from operator import methodcaller as event
 
-from kube32.contract import LIMITS
+from kube32.contract import LIMITS, NAMES
 from tests.e2e.chaos.scenarios.judge import Judge, ViolationError
 from tests.e2e.chaos.scenarios.oracle import NO, YES, Oracle
 from tests.e2e.chaos.scenarios.project import OFF, SHORT_S, ZONE_S, Command
@@ -276,7 +276,12 @@ class Player:
         self._paused_on = pod["spec"]["nodeName"]
 
     def pause(self):
+        """A node gives no snapshot of pinned rules, so they lose that annotation for a moment."""
+        pod = self._await("the rules have a pod", lambda: self.client.get(self._rules_pod))
+        policy = pod["metadata"]["annotations"].get(NAMES.ann_migration)
+        self._must("PATCH", self._rules_pod, {"metadata": {"annotations": {NAMES.ann_migration: None}}})
         self._freeze("checkpoint", "?leave=frozen")
+        self._must("PATCH", self._rules_pod, {"metadata": {"annotations": {NAMES.ann_migration: policy}}})
         self._is_paused = True
         return [event("pause")]
 

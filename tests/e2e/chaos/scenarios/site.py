@@ -48,8 +48,11 @@ class Client:
     def exchange(self, method, path, data=None):
         """The status and the body of the response."""
 
+        headers = {"Content-Type": "application/merge-patch+json"} if method == "PATCH" else {}
+
         async def exchange():
-            async with await self._transport.send(method, path, body=data, timeout_s=PATIENCE_S) as response:
+            sending = self._transport.send(method, path, headers=headers, body=data, timeout_s=PATIENCE_S)
+            async with await sending as response:
                 return response.status, await response.read()
 
         try:
