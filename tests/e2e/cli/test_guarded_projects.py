@@ -115,14 +115,14 @@ def test_a_hold_and_another_files_off_are_refused_in_either_order(house, tmp_pat
     hold.write_text("rules: [{while: cold, then: heater on}]")
     off.write_text("rules: [{when: away, then: heater off unless held}]")
     first, second = (hold, off) if holds_first else (off, hold)
-    cli("rules", "apply", first)
-    refusal = house.refusal("rules", "apply", second)
+    cli("rules", "apply", str(first))
+    refusal = house.refusal("rules", "apply", str(second))
     assert f"rules/{first.stem} " in refusal and "then: block heater" in refusal
     off.write_text("rules: [{when: away, then: heater off, manual: true}]")
     for file in (off, hold):
-        cli("rules", "apply", file)
+        cli("rules", "apply", str(file))
     for file in (off, hold):
-        cli("rules", "delete", file)
+        cli("rules", "delete", file.stem)
 
 
 def test_rules_without_a_pod_keep_an_output_off_until_they_are_deleted(house):
@@ -150,7 +150,7 @@ def test_a_failed_deploy_guards_new_outputs_and_leaves_the_running_rules_their_o
     house.write("well", devices | {"own": {"driver": "own.py"}}, rules)
     Path(folder, "own.py").write_text("from kube32 import driver\ndriver.outputs(*'b c'.split())(max)")
     said = cli("deploy", folder, code=2)
-    assert "pump, own.a cannot be turned on until the new rules run" in said
+    assert "pump, own.all cannot be turned on until the new rules run" in said
     assert "rules delete rules" in said
     house.turns("card", HEATER, True)
     has_reason(house, "pump", "no_verdict")

@@ -21,8 +21,8 @@ def command(chance):
     return chance.choice(
         (
             f"{switch} on",
-            f"{switch} off",
-            f"{switch} toggle",
+            f"{switch} off unless held",
+            f"{switch} toggle unless held",
             f"{switch} on for {duration(chance)}",
             f"{LIGHT} {chance.randrange(10, 101)}% over {duration(chance)}",
             f"{LIGHT} off over {duration(chance)}",
@@ -41,8 +41,8 @@ def rule(chance):
             {"when": "start.pressed", "then": command(chance)},
             {"when": condition, "for": duration(chance), "then": command(chance)},
             {"when": chance.choice(("every 5s", "every 11s")), "then": command(chance)},
-            {"while": condition, "then": f"{switch} on", "override": "8s"},
-            {"while": "between 06:00 and 06:01", "then": f"{switch} on", "override": "8s"},
+            {"while": condition, "then": f"{switch} on without limit", "override": "8s"},
+            {"while": "between 06:00 and 06:01", "then": f"{switch} on without limit", "override": "8s"},
             {"while": condition, "then": f"block {switch}"},
         )
     )

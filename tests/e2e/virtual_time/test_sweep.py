@@ -54,7 +54,7 @@ rules:
 FAULTY = {
     "a limited hold": (
         project(FLOAT, "rules: [{while: low.detected, then: pump on for 2m}]", LOW % "3m"),
-        {"pump-turns-on-power-cut"},
+        {"pump-turns-on-power-cut", "pump-turns-on-redeployment"},
     ),
     "a block with for": (
         project(
@@ -62,7 +62,7 @@ FAULTY = {
             "rules: [{while: low.detected, then: pump on}, {while: low.detected, for: 2m, then: block pump}]",
             LOW % "1m",
         ),
-        {"pump-stays-off-power-cut"},
+        {"pump-stays-off-power-cut", "pump-stays-off-redeployment"},
     ),
     "a blocked member of an interlock": (
         project(
@@ -73,7 +73,7 @@ FAULTY = {
             "interlocks: [[fridge, heater]]\nrules: [{while: window.open, then: block heater}]",
             "setup: [set: {window: {open: true}}]\nsteps: [device: fridge on, advance: 10s]",
         ),
-        {"fridge-stays-off-power-cut"},
+        {"fridge-stays-off-power-cut", "fridge-stays-off-restart", "fridge-stays-off-redeployment"},
     ),
     "a missed off": (
         project(

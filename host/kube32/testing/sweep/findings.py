@@ -21,7 +21,7 @@ def sentence(trial: Trial, finding: Finding | None, outcome: Outcome) -> str:
     """Without a finding, the project has not recovered from the fault."""
     fault = f"{trial.words} {trial.schedule.moment.words}"
     if finding is None:
-        return f"After {fault}, the project does not continue: {outcome.problem.partition('\n')[0]}."
+        return f"After {fault}, the project does not continue: {outcome.problem.splitlines()[0]}."
     name, first = finding.output.name, fault[0].upper() + fault[1:]
     return {
         Breach.TURNS_ON: f"{first} turns on {name}, which is off without the fault.",
