@@ -32,7 +32,8 @@ devices:
   second: {config: {color: "#ff8000", max-on-s: 60}, driver: lamp.py, pins: {pin: 6}}
   oled: {driver: ssd1306, config: {line1: "{time}", size1: 2}}
 """,
-    "rules.yaml": "numbers: {limit: {min: 5, max: 30}}\nrules: [{while: air.temperature_c < limit, then: lamp on without limit}]",
+    "rules.yaml": """numbers: {limit: {min: 5, max: 30}}
+rules: [{while: air.temperature_c < limit, then: lamp on without limit}]""",
     "main.py": "import helper\nfrom kube32 import Device, env\nDevice('typo'), env('A'), open('settings.json')",
     "boot.py": "import gc",
     "helper.py": "",

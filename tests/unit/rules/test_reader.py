@@ -305,4 +305,4 @@ def test_the_examples_of_the_manual_compile():
     manual = "".join((ROOT / "docs" / page).read_text() for page in ("guide/rules.md", "reference/rules.md"))
     blocks = re.findall(r"```yaml\n(.*?)```", manual, re.DOTALL)
     devices = [*DEVICES, *(device(name, "switch") for name in ("lawn", "beds", "opener"))]
-    assert [compiled(block, devices).rule_set.warnings for block in blocks] == [()] * 10
+    assert [compiled(block, devices).rule_set.warnings for block in blocks] == [()] * 12
