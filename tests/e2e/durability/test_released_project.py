@@ -59,6 +59,9 @@ def test_it_continues_and_is_adopted_by_its_folder(house):
     start(house, "--enable-flash")
     check_the_values(house)
     check_the_rule(house)
+    assert "'boiler on without limit'" in house.refusal("deploy", folder)
+    rules = Path(folder, "rules.yaml")
+    rules.write_text(rules.read_text().replace("boiler on", "boiler on without limit"))
     cli("deploy", folder)
     assert [item["name"] for item in json.loads(cli("projects", "-o", "json"))["items"]] == ["heating"]
     check_the_values(house)

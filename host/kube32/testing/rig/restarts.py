@@ -73,7 +73,8 @@ class Restarts:
                 await self._models.catch_up(self._time.test_ms + outage_ms)
             if self._inputs.has_parts and self._inputs.is_physical:
                 self._test.nodes.record.incidents.without_parts.append(Period(stopped_s, self._time.unix_s()))
-            await self._started()
+            if await self._started() and not self._time.is_virtual:  # there, starts have fixed times
+                await self._test.until(self._workload.confirm_start, STARTS_S)
             await self._cordon(others, False)
 
     async def stop_board(self, node: str) -> None:

@@ -5,9 +5,23 @@ from typing import Any
 
 import orjson
 
+from kube32.client.api import ApiError
+from kube32.client.transport import TransportError
 from kube32.console.errors import UserError
-from kube32.model.objects import Obj, controller_of, is_deleting, is_true, name_of, spec_of, status_of
+from kube32.contract import resource_of
+from kube32.model.objects import (
+    Obj,
+    controller_of,
+    is_deleting,
+    is_true,
+    name_of,
+    node_of,
+    spec_of,
+    status_of,
+    uid_of,
+)
 from kube32.operations import rollout
+from kube32.operations.users import ask
 from kube32.testing.not_yet import NotYet
 from kube32.testing.rig.context import Context
 
@@ -59,6 +73,19 @@ class Workload:
         if status_of(pod).get("phase") == "Failed":
             raise UserError(cause, 1)
         raise NotYet(cause)
+
+    async def confirm_start(self) -> None:
+        """Raises NotYet until the pod's node runs it. After a restart, its status may still be that of the last run."""
+        pod = await self.running_pod()
+        if status_of(pod).get("phase") == "Succeeded":
+            return
+        path = resource_of("Node").object_path("", node_of(pod), "proxy") + "/stats"
+        try:
+            running = (await ask(self._test.cluster, "GET", path))["pods"]
+        except (ApiError, TransportError) as error:
+            raise NotYet(str(error)) from None
+        if all(each["uid"] != uid_of(pod) for each in running):
+            raise NotYet(f"node {node_of(pod)} has not started the pod")
 
     async def request(self, method: str, path: str, headers: dict[str, str], body: bytes | None) -> Response:
         """Raises NotYet if the request has not reached the pod."""
