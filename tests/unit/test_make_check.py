@@ -31,7 +31,9 @@ def clone(tmp_path):
 
 
 @pytest.mark.parametrize(("goals", "is_complete"), [("check", False), ("lint", True), ("check lint", True)])
-def test_only_make_check_skips_the_files_that_were_not_edited(clone, goals, is_complete):
+def test_only_make_check_skips_the_files_that_were_not_edited(clone, monkeypatch, goals, is_complete):
+    for inherited in ("MAKEFLAGS", "ARGS"):  # from the make that runs these tests
+        monkeypatch.delenv(inherited, raising=False)
     make = ["make", "--dry-run", "--assume-old=.venv/.test", *goals.split()]
     commands = subprocess.run(make, cwd=clone, capture_output=True, text=True, check=True).stdout.splitlines()
     (formatter,) = (line for line in commands if "clang-format" in line)

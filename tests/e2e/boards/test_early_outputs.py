@@ -103,7 +103,8 @@ def test_a_device_that_is_being_deleted_does_not_start_early(own_cluster):
 
 def test_rules_with_a_schedule_wait_for_the_clock_instead_of_their_failsafe(own_cluster):
     board = Board(own_cluster, "control plane")
-    never = "- {while: between 00:00 and 12:00 and between 13:00 and 14:00, then: valve on, failsafe: on}\n"
+    period = "between 00:00 and 12:00 and between 13:00 and 14:00"
+    never = f"- {{while: {period}, then: valve on without limit, failsafe: on}}\n"
     _deploy(board, devices=f"timezone: UTC\n{DEVICES}", rules=RULES + never)
     _cut_power(board)
     board.clocks.unset()

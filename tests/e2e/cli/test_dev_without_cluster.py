@@ -125,7 +125,7 @@ def test_a_compiled_program_is_built_in_its_namespace_and_a_killed_command_leave
     manifest = newcomer.folder / "pod.yaml"
     manifest.write_text(manifest.read_text().replace("\nmetadata:\n", "\nmetadata:\n  namespace: garden\n"))
     with newcomer.develops("--node", "desk") as dev:
-        assert dev.until("Simulating") == "Simulating the node desk (cardputer)."
+        assert dev.until("Simulating") == "Simulating the node desk (devkit)."
         newcomer.address = dev.until("next: curl ").removeprefix("next: curl ")
         dev.until("Watching for changes")
         dev.save("You are", "You are our")

@@ -23,7 +23,7 @@ def test_it_changes_nothing_or_names_the_blocks_that_are_lost(tmp_path):
         said = cluster.cli("deploy", project(computed), code=2)
         assert "are new, but rules/rules is not running" in said
         assert "not in effect: relays.pump\n" in said
-        assert "relays.pump, relays.lawn cannot be turned on until the new rules run" in said
+        assert "relays.all cannot be turned on until the new rules run" in said
         assert "the deployment is unfinished" in cluster.cli("projects")
 
         said = cluster.cli("deploy", project("'pump', 'lawn'"), code=None)

@@ -185,7 +185,7 @@ async def test_an_edit_of_the_node_waits_for_a_value_that_is_out_of_reach(cell, 
     else:
         marks = {"metadata": {"annotations": {NAMES.ann_newer_state_on: "a"}}}
         await cell.client.patch("Deployment", "echo", marks, "default")
-    await asyncio.sleep(30)
+    await asyncio.sleep(60)  # the earlier ReplicaSet may replace its pod first, whose exit the new one awaits
     assert values == [expected]
 
 

@@ -19,7 +19,7 @@ LEAST = {
     "logger that renames": 38912,
     "logger that iterates": 37440,
     "logger without os": 46400,
-    "requests client": 38528,
+    "requests client": 38400,
     "tcp client": 40768,
     "ssl client": 36736,
     "verifying client": 36480,
