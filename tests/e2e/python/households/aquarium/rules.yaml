@@ -4,7 +4,7 @@ rules:
 - name: heat
   when: water.temperature_c < target - 0.25
   until: water.temperature_c > target + 0.25
-  then: heater on
+  then: heater on without limit
 - name: feeding
   when: at 18:00
   then: wait 3s, feeder on for 2s, wait 10m
