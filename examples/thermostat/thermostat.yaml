@@ -4,5 +4,5 @@ numbers:
 rules:
 - when: air.temperature_c < setpoint - 0.5
   until: air.temperature_c > setpoint + 0.5
-  then: heater on
+  then: heater on without limit
   override: 1h

@@ -306,3 +306,10 @@ def test_the_examples_of_the_manual_compile():
     blocks = re.findall(r"```yaml\n(.*?)```", manual, re.DOTALL)
     devices = [*DEVICES, *(device(name, "switch") for name in ("lawn", "beds", "opener"))]
     assert [compiled(block, devices).rule_set.warnings for block in blocks] == [()] * 12
+
+
+def test_the_rules_beside_the_thermostat_program_compile():
+    folder = ROOT / "examples/thermostat"
+    devices = [device("air", "sht4x"), device("heater", "switch", **{"max-on-s": 60})]
+    assert "max-on-s: 60" in (folder / "devices.yaml").read_text()
+    assert compiled((folder / "thermostat.yaml").read_text(), devices).rule_set.warnings == ()
