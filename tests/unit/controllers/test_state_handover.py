@@ -181,11 +181,14 @@ async def test_an_edit_of_the_node_waits_for_a_value_that_is_out_of_reach(cell, 
     assert not values and f"{NAMES.ann_newer_state_on}=a" in await told(cell, "FailedScheduling")
     if remedy == "power":
         await power_on(cell, "a")
-        await delete(cell, pod)
     else:
         marks = {"metadata": {"annotations": {NAMES.ann_newer_state_on: "a"}}}
         await cell.client.patch("Deployment", "echo", marks, "default")
-    await asyncio.sleep(60)  # the earlier ReplicaSet may replace its pod first, whose exit the new one awaits
+    await asyncio.sleep(10)
+    if remedy == "power":
+        assert name_of(pod) not in map(name_of, active(cell))
+        await delete(cell, pod)  # as its kubelet does, now that the rollout has ended it
+    await asyncio.sleep(20)
     assert values == [expected]
 
 
